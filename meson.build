@@ -2,11 +2,13 @@ project('bowline', 'c', 'cpp',
   version: '0.6.0+dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
-  default_options: [
-    'c_std=c11', 'cpp_std=c++20', 'warning_level=3', 'buildtype=release', 'b_ndebug=false', 'default_library=static',
-  ])
+  default_options: ['warning_level=3', 'buildtype=release', 'b_ndebug=false', 'default_library=static'])
 
 cpp = meson.get_compiler('cpp')
+
+# Debian 12's meson has no option for these standards, and its compilers know some only by their draft names.
+add_project_arguments(cpp.first_supported_argument('-std=c++23', '-std=c++2b'), language: 'cpp')
+add_project_arguments(meson.get_compiler('c').first_supported_argument('-std=c23', '-std=c2x'), language: 'c')
 
 add_project_arguments(
   cpp.get_supported_arguments(

@@ -167,7 +167,7 @@ public:
         HistogramWords<kBits>(words_.data(), 1).record(ns, times);
     }
     void add_to(Histogram<kBits>& out) const {
-        // Read-only, but C++20 has no atomic_ref to const.
+        // Read-only, but C++23 has no atomic_ref to const.
         HistogramWords<kBits>(const_cast<std::uint64_t*>(words_.data()), 1).add_to(out);
     }
 

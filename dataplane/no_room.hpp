@@ -16,6 +16,6 @@ inline std::string no_room_text(const std::string& who, std::uint16_t slots) {
 }
 
 /// Whether a member's refusal is that text, and so the decision of the other end.
-inline bool is_no_room_text(std::string_view refusal) { return refusal.find(kHasNoRoom) != std::string_view::npos; }
+inline bool is_no_room_text(std::string_view refusal) { return refusal.contains(kHasNoRoom); }
 
 }  // namespace bowline::dataplane

@@ -135,7 +135,7 @@ Outcome<std::vector<std::string>> list_other_files(Disk& disk, const std::string
     BOWLINE_TRY(names);
     std::vector<std::string> paths;
     for (const std::string& name : *names) {
-        const bool is_new_log = name.ends_with(".new") && name.find('@') != std::string::npos;
+        const bool is_new_log = name.ends_with(".new") && name.contains('@');
         const std::string path = folder + '/' + name;
         if (!is_new_log && path != lock_path(folder) && path != inventory_path(folder) &&
             path != discarded_path(folder) && path != replica_records_path(folder) && !is_log(disk, path)) {

@@ -63,8 +63,7 @@ std::string log_path(const std::string& folder, const LogName& name, std::uint64
 }
 
 std::optional<std::uint64_t> id_in_name(std::string_view name) {
-    if (name.size() <= kHexWidth || name[name.size() - kHexWidth - 1] != '.' ||
-        name.find('@') == std::string_view::npos) {
+    if (name.size() <= kHexWidth || name[name.size() - kHexWidth - 1] != '.' || !name.contains('@')) {
         return std::nullopt;
     }
     return from_hex(name.substr(name.size() - kHexWidth));

@@ -20,8 +20,7 @@ namespace bowline::protocol {
 /// The same, but without quotes where it needs none.
 [[nodiscard]] inline std::string shell_word(std::string_view text) {
     const auto is_plain = [](char letter) {
-        return std::isalnum(static_cast<unsigned char>(letter)) != 0 ||
-               std::string_view("%+,-./:@_").find(letter) != std::string_view::npos;
+        return std::isalnum(static_cast<unsigned char>(letter)) != 0 || std::string_view("%+,-./:@_").contains(letter);
     };
     return !text.empty() && std::ranges::all_of(text, is_plain) ? std::string(text) : shell_quoted(text);
 }

@@ -141,7 +141,7 @@ std::vector<std::string_view> counters_near(std::string_view name) {
         for (std::size_t at = 0; at < name.size() && near.size() < kNearMax;) {
             const std::size_t end = std::min(name.find('_', at), name.size());
             const std::string_view word = name.substr(at, end - at);
-            if (word.size() > 2 && candidate.find(word) != std::string_view::npos &&
+            if (word.size() > 2 && candidate.contains(word) &&
                 std::find(near.begin(), near.end(), candidate) == near.end()) {
                 near.push_back(candidate);
             }

@@ -52,7 +52,7 @@ void await_socket(const std::string& path, ChildProcess& server) {
 void remove_shared_memory_named(const std::string& name) {
     std::error_code ignored;
     for (const auto& entry : std::filesystem::directory_iterator("/dev/shm", ignored)) {
-        if (entry.path().filename().string().find(name) != std::string::npos) {
+        if (entry.path().filename().string().contains(name)) {
             std::filesystem::remove_all(entry.path(), ignored);
         }
     }

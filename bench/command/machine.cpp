@@ -40,7 +40,7 @@ std::string value_of(const std::string& text, const std::string& key) {
 std::string cpu_file(int cpu, const char* name) { return fmt::format("/sys/devices/system/cpu/cpu{}/{}", cpu, name); }
 std::string siblings(int cpu) { return first_line(cpu_file(cpu, "topology/thread_siblings_list")); }
 std::string governor(int cpu) { return first_line(cpu_file(cpu, "cpufreq/scaling_governor")); }
-bool is_virtual() { return read_file("/proc/cpuinfo").find(" hypervisor") != std::string::npos; }
+bool is_virtual() { return read_file("/proc/cpuinfo").contains(" hypervisor"); }
 
 bool contains(const std::vector<int>& cpus, int cpu) { return std::find(cpus.begin(), cpus.end(), cpu) != cpus.end(); }
 std::vector<int> isolated() { return cpus_in(first_line("/sys/devices/system/cpu/isolated")); }

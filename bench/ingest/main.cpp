@@ -4,6 +4,7 @@
 //   ingest-bench [ROUNDS [DATAGRAM_BYTES [FILE]]]    FILE gets the samples as JSON, for ../figures.sh
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
@@ -102,7 +103,7 @@ void be_exchange(const std::string& socket, std::uint32_t bytes, const os::Cycle
             packet = port.alloc();
             std::byte* const datagram = port.payload(packet);
             std::memset(datagram, 'S', 10);  // the session
-            wire::store_le64(datagram + 10, __builtin_bswap64(number++));
+            wire::store_le64(datagram + 10, std::byteswap(number++));
             wire::store_be16(datagram + 18, 1);
             wire::store_be16(datagram + 20, static_cast<std::uint16_t>(bytes - kTicksAt));
             headers.write(datagram, bytes);
@@ -125,7 +126,7 @@ public:
     explicit Handler(const os::CycleClock& clock) : clock_(clock), ticks_(kWarmUp + kTimed) {}
 
     void on_datagram(std::span<const std::byte> datagram) {
-        const std::uint64_t number = __builtin_bswap64(wire::load_le64(&datagram[10]));
+        const std::uint64_t number = std::byteswap(wire::load_le64(&datagram[10]));
         if (number != ++count_) [[unlikely]] {
             std::fputs("ingest-bench: a datagram is missing\n", stderr);
             _exit(1);

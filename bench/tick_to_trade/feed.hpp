@@ -1,6 +1,7 @@
 #pragma once
 
 // What travels in a measurement of tick to trade: an exchange's MoldUDP64 datagrams, and the orders that answer them.
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -47,7 +48,7 @@ inline void write_tick(std::byte* datagram, Tick tick) {
     using namespace tick_layout;
     std::memset(datagram, 'S', kFeedAt);
     protocol::wire::store_u8(datagram + kFeedAt, tick.feed);
-    protocol::wire::store_le64(datagram + kNumberAt, __builtin_bswap64(tick.number));
+    protocol::wire::store_le64(datagram + kNumberAt, std::byteswap(tick.number));
     protocol::wire::store_be16(datagram + kCountAt, 1);
     protocol::wire::store_be16(datagram + kLengthAt, kTickBytes - kMessageAt);
     write_message(datagram + kMessageAt, kTickBytes - kMessageAt, tick.kind(), tick.number);

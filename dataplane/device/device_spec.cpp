@@ -452,7 +452,7 @@ Result<DeviceSpec> parse_device_spec(std::string_view text) {
         }
     } else if (head.starts_with("net_")) {
         return wrong(text, "a DPDK device's name ends in a number, such as '" + std::string(head) + "0'");
-    } else if (head.find(':') == std::string_view::npos && is_interface_name(head)) {
+    } else if (!head.contains(':') && is_interface_name(head)) {
         return wrong(text, "no such kind of device; for the kernel interface of that name write 'af_packet:" +
                                std::string(head) + "', otherwise use one of " + std::string(kForms));
     } else {

@@ -371,7 +371,7 @@ Result<void> DriverPort::create_vdev() {
                 "DPDK's driver net/null is missing, which af_xdp, bond: and null need: install it "
                 "(librte_net_null.so), or use udp or af_packet");
         }
-        if (log.find("no driver") != std::string::npos || (spec.kind == DeviceKind::vdev && log.empty())) {
+        if (log.contains("no driver") || (spec.kind == DeviceKind::vdev && log.empty())) {
             return failed("DPDK has no driver for '" + name + "'", Error::Kind::configuration);
         }
         // Drivers do not report why they reject their options.

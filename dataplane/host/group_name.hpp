@@ -10,7 +10,7 @@ inline constexpr std::string_view kDefaultGroup = "default";
 inline constexpr const char* kGroupForms =
     "a name of up to 32 letters, digits, '-' and '_', or a folder's path with a '/'";
 
-[[nodiscard]] inline bool is_group_path(std::string_view group) { return group.find('/') != std::string_view::npos; }
+[[nodiscard]] inline bool is_group_path(std::string_view group) { return group.contains('/'); }
 
 [[nodiscard]] inline bool is_group(std::string_view group) {
     if (is_group_path(group)) {

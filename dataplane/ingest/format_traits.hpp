@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -33,7 +34,7 @@ namespace bowline::dataplane::ingest {
 [[nodiscard]] inline std::uint64_t sent_ns_in(const Format& format, std::uint64_t word) {
     constexpr std::uint64_t kSecond = 1'000'000'000;
     if (format.kind == Format::Kind::opra) {
-        word = __builtin_bswap64(word);
+        word = std::byteswap(word);
         return (word >> 32U) * kSecond + (word & UINT32_MAX);
     }
     return format.kind == Format::Kind::xdp ? (word & UINT32_MAX) * kSecond + (word >> 32U) : word;

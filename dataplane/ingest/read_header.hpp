@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <optional>
 #include <span>
 
@@ -44,7 +45,7 @@ inline std::optional<Header> read_moldudp64(std::span<const std::byte> datagram)
     const std::byte* const at = datagram.data();
     const std::uint16_t count = load_be16(at + 18);
     const Header header{.session = load_le64(at) * kSessionFactor + load_le16(at + 8),
-                        .number = __builtin_bswap64(load_le64(at + 10)),
+                        .number = std::byteswap(load_le64(at + 10)),
                         .count = count == kEndOfSession ? 0U : count};
     return messages_fit(datagram, kBytes, header.count) ? std::optional(header) : std::nullopt;
 }
@@ -166,7 +167,7 @@ inline std::optional<Header> read_memx(std::span<const std::byte> datagram) {
     if (datagram.size() < kBytes || load_u8(at) > kData || load_u8(at + 1) < kBytes) {
         return std::nullopt;
     }
-    const std::uint64_t number = __builtin_bswap64(load_le64(at + 10));
+    const std::uint64_t number = std::byteswap(load_le64(at + 10));
     if (load_u8(at) != kData) {
         return Header{.session = load_le64(at + 2), .number = std::min(number, kNumberMax) + 1, .count = 0};
     }

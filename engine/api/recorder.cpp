@@ -134,7 +134,7 @@ JournalRecorder& JournalRecorder::operator=(JournalRecorder&& other) noexcept = 
 JournalRecorder::~JournalRecorder() = default;
 
 Result<JournalRecorder> JournalRecorder::open(const std::string& folder, const RecorderOptions& options) try {
-    if (folder.empty() || folder.find('\0') != std::string::npos) {
+    if (folder.empty() || folder.contains('\0')) {
         return engine::usage_error("the recorder's path is empty or contains a NUL: name a directory");
     }
     if (options.segment_bytes < (64U << 10U) || options.segment_bytes > (1U << 30U) || options.retain_age.count() < 0) {

@@ -85,7 +85,7 @@ std::vector<Subnet> udp_subnets(const Config& config) {
     return subnets;
 }
 
-bool is_ipv6_text(std::string_view text) { return text.find(':') != std::string_view::npos; }
+bool is_ipv6_text(std::string_view text) { return text.contains(':'); }
 
 template <typename T>
 std::vector<T> parse_one_of_each_family(std::string_view text, std::optional<T> (*parse)(std::string_view)) {

@@ -28,9 +28,7 @@ bool is_endpoint(std::string_view text) {
            });
 }
 
-bool is_cluster_name(std::string_view text) {
-    return text.empty() || (is_legal_name(text) && text.find('/') == std::string_view::npos);
-}
+bool is_cluster_name(std::string_view text) { return text.empty() || (is_legal_name(text) && !text.contains('/')); }
 
 std::vector<std::string> etcd_endpoints(const Config& config) {
     std::vector<std::string> endpoints;

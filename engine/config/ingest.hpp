@@ -24,7 +24,7 @@ struct IngestFault {
 };
 
 /// Whether the line is a *source*, which is written `TOPIC@NODE`: the topic of that node's ingest.
-inline bool is_source(std::string_view line) { return line.find('@') != std::string_view::npos; }
+inline bool is_source(std::string_view line) { return line.contains('@'); }
 /// Parses `ADDRESS:PORT` with its options.
 Result<dataplane::ingest::Line> parse_line(std::string_view text);
 /// Checks an ingest by itself, and against the `earlier` ones.

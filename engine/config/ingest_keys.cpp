@@ -194,7 +194,7 @@ std::string take_ingest_word(std::string_view& text) {
     constexpr std::string_view kBlanks = " \t\r\n";
     text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
     std::string word;
-    for (bool is_quoted = false; !text.empty() && (is_quoted || kBlanks.find(text.front()) == std::string_view::npos);
+    for (bool is_quoted = false; !text.empty() && (is_quoted || !kBlanks.contains(text.front()));
          text.remove_prefix(1)) {
         text.front() == '"' ? void(is_quoted = !is_quoted) : word.push_back(text.front());
     }
@@ -241,7 +241,7 @@ std::optional<std::string> append_ingest(std::vector<IngestConfig>& ingests, std
         if (word.empty() && text.empty() && !is_first) {
             break;
         }
-        word.insert(0, is_first && word.find('=') == std::string::npos ? "topic=" : "");
+        word.insert(0, is_first && !word.contains('=') ? "topic=" : "");
         const std::size_t equals = word.find('=');
         if (equals == std::string::npos) {
             return malformed;

@@ -47,7 +47,7 @@ constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 bool is_device(std::string_view text) { return !text.empty() && text.find_first_of(" \t\n") == std::string_view::npos; }
 bool is_gateway(std::string_view text) { return text.empty() || !parse_gateways(text).empty(); }
 bool is_control_socket(std::string_view text) {
-    const bool is_path = text.find('/') != std::string_view::npos && text.back() != '/' && text.size() <= 107 &&
+    const bool is_path = text.contains('/') && text.back() != '/' && text.size() <= 107 &&
                          std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
     return text == "auto" || text == "none" || is_path;
 }
@@ -545,7 +545,7 @@ std::optional<std::string> assign_choice(Config& config, const Key& key, const V
 std::optional<std::string> assign_list(Config& config, const Key& key, std::string_view text) {
     constexpr std::size_t most = 16;
     // A URL with a password in it must not be quoted.
-    if (key.name == "etcd" && text.find('@') != std::string_view::npos) {
+    if (key.name == "etcd" && text.contains('@')) {
         return "must not contain credentials; use 'etcd_user' and 'etcd_password_file'";
     }
     if (key.name == "replicas" || key.name == "replica_groups") {  // whose entries have commas of their own
@@ -607,7 +607,7 @@ const Key* find_key(std::string_view name) {
 
 std::optional<std::string> assign(Config& config, const Key& key, const Value& value, bool typed) {
     const auto* const text = std::get_if<std::string>(&value);
-    if (text != nullptr && text->find(kSecretKeyPrefix) != std::string::npos) {
+    if (text != nullptr && text->contains(kSecretKeyPrefix)) {
         return "must not be a secret key itself; 'key' takes the path of its file";
     }
     switch (key.kind) {

@@ -23,7 +23,7 @@ std::string_view without_outer_spaces(std::string_view text) {
 std::optional<std::string> fault_of_replica_list(const std::string& entry) {
     namespace replicas = topics::replicas;
     const ReplicaList list = parse_replica_list(entry);
-    if (entry.find('=') == std::string::npos) {
+    if (!entry.contains('=')) {
         return "it must be a topic and its replicas, such as 'orders=r1,r2,r3'";
     }
     if (const char* const fault = protocol::topics::fault_of_name(list.topic)) {

@@ -149,7 +149,7 @@ Result<void> check_config_text(std::string_view text, const std::string& source)
     if (protocol::looks_like_utf16(text)) {
         return refused("the file looks like UTF-16; save it as UTF-8");
     }
-    if (text.find('\r') != std::string_view::npos && text.find('\n') == std::string_view::npos) {
+    if (text.contains('\r') && !text.contains('\n')) {
         return refused("lines end in CR alone; TOML needs LF or CR LF");
     }
     std::size_t dots = 0;

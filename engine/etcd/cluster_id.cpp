@@ -18,7 +18,7 @@ bool ClusterId::continues(const ClusterId& earlier) const {
     std::size_t all = 0;
     std::size_t remaining = 0;
     for (std::string member; std::getline(former, member, ','); ++all) {
-        remaining += present.find(',' + member + ',') != std::string::npos ? 1U : 0U;
+        remaining += present.contains(',' + member + ',') ? 1U : 0U;
     }
     return 2 * remaining > all;
 }

@@ -11,8 +11,8 @@ struct ClusterId {
     /// hexadecimal, as etcdctl prints them.
     std::string text;
 
-    [[nodiscard]] bool has_members() const { return text.find('/') != std::string::npos; }
-    [[nodiscard]] bool has_one_member() const { return has_members() && text.find(',') == std::string::npos; }
+    [[nodiscard]] bool has_members() const { return text.contains('/'); }
+    [[nodiscard]] bool has_one_member() const { return has_members() && !text.contains(','); }
     /// Whether this has that cluster's id and more than half of its members, which no two clusters can have at once.
     [[nodiscard]] bool continues(const ClusterId& earlier) const;
     bool operator==(const ClusterId&) const = default;

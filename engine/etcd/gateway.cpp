@@ -103,7 +103,7 @@ std::optional<MemberEntry> read_member(const std::string& prefix, const std::str
     return entry;
 }
 
-bool is_denied(const Error& error) { return error.message.find("permission denied") != std::string::npos; }
+bool is_denied(const Error& error) { return error.message.contains("permission denied"); }
 
 std::string lease_request(Gateway::LeaseId lease) { return fmt::format(R"({{"ID":"{}"}})", lease); }
 
@@ -184,7 +184,7 @@ struct Gateway::Reply {
     /// Streaming calls wrap each response.
     [[nodiscard]] const Json& body() const { return json.contains("result") ? field(json, "result") : json; }
     [[nodiscard]] bool is_good() const { return complaint.empty() && field(body(), "header").is_object(); }
-    [[nodiscard]] bool says(const char* words) const { return complaint.find(words) != std::string::npos; }
+    [[nodiscard]] bool says(const char* words) const { return complaint.contains(words); }
     [[nodiscard]] bool wants_login() const {
         return status == 401 || says("authentication is not enabled") || says("invalid auth token") ||
                says("user name is empty") || says("revision of auth store is old") || says("revision in header is old");
@@ -373,7 +373,7 @@ Result<void> Gateway::check_cluster(const Reply& reply) const {
 
 Result<ClusterId> Gateway::ask_cluster() {
     Result<Reply> reply = call(kMembersPath, "{}");
-    const auto says = [&](std::string_view words) { return reply.error().message.find(words) != std::string::npos; };
+    const auto says = [&](std::string_view words) { return reply.error().message.contains(words); };
     // etcd, or a proxy in front of it, may keep the list of members from this user.
     if (!reply &&
         (is_denied(reply.error()) || says("HTTP status 403") || says("HTTP status 404") || says("HTTP status 405"))) {

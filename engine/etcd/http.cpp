@@ -127,7 +127,7 @@ struct Http::Transfer {
             return {Error::Kind::configuration, text + "; check `etcd_ca_file`, the endpoint's name and the clock"};
         }
         // In TLS 1.3 the server rejects a client after the handshake, which libcurl reports as any other read error.
-        const bool rejected = text.find("alert") != std::string::npos && text.find("certificate") != std::string::npos;
+        const bool rejected = text.contains("alert") && text.contains("certificate");
         if (outcome == CURLE_SSL_CERTPROBLEM || rejected) {
             return {Error::Kind::configuration, text + "; check `etcd_cert_file` and `etcd_key_file`"};
         }

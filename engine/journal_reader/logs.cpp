@@ -105,7 +105,7 @@ JournalLog log_of(const journal::LogInfo& info) {
 }
 
 Result<void> check_path(const std::string& path) {
-    if (path.empty() || path.find('\0') != std::string::npos) {
+    if (path.empty() || path.contains('\0')) {
         return usage_error(fmt::format("'{}' is no path: give the journal's folder", protocol::excerpt(path)));
     }
     std::error_code unknown;  // the store says why

@@ -90,7 +90,7 @@ EtcdRequests::Outcomes EtcdRequests::in_batches(std::span<const Item> items, Cal
     for (std::size_t most = batch_max_; outcomes.size() != items.size();) {
         const auto batch = items.subspan(outcomes.size(), std::min(most, items.size() - outcomes.size()));
         const Result<Values> values = at_any_endpoint([&] { return call(batch); });
-        const auto says = [&](const char* words) { return values.error().message.find(words) != std::string::npos; };
+        const auto says = [&](const char* words) { return values.error().message.contains(words); };
         if (values) {
             for (const etcd::Gateway::Value& value : *values) {
                 outcomes.emplace_back(RecordStore::Stored{value.text, value.revision});

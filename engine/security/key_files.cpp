@@ -32,7 +32,7 @@ struct WipedText : std::string {
 };
 
 Error key_file_error(const std::string& path, const std::string& why) {
-    if (path.find(kSecretKeyPrefix) != std::string::npos) {
+    if (path.contains(kSecretKeyPrefix)) {
         return usage_error("give the path of a key's file, not the key itself");
     }
     return usage_error(protocol::printable(path + ": " + why));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -25,7 +26,7 @@ public:
     }
     /// The one with the next number, until on_sent().
     [[nodiscard]] std::span<const std::byte> next() {
-        protocol::wire::store_le64(&bytes_[kNumberAt], __builtin_bswap64(number_));
+        protocol::wire::store_le64(&bytes_[kNumberAt], std::byteswap(number_));
         return bytes_;
     }
     void on_sent() { ++number_; }

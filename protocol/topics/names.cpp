@@ -24,7 +24,7 @@ const char* fault_of_pattern(std::string_view pattern) {
     if (!std::ranges::all_of(pattern, [](char c) { return c > ' ' && c <= '~'; })) {
         return "has a space, or a character that is not printable ASCII";
     }
-    if (pattern.front() == '.' || pattern.back() == '.' || pattern.find("..") != std::string_view::npos) {
+    if (pattern.front() == '.' || pattern.back() == '.' || pattern.contains("..")) {
         return "has an empty part: a dot stands between two parts";
     }
     while (!pattern.empty()) {

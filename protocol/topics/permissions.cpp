@@ -20,8 +20,7 @@ const char* fault_of_node_pattern(std::string_view entry) {
     if (entry != "*" && !wire::NodeName::make(name)) {
         return "is not a node's name, which has 1 to 63 printable ASCII characters without space";
     }
-    return name.find('*') != std::string_view::npos ? "has a * before its end: write a name, a prefix and *, or only *"
-                                                    : nullptr;
+    return name.contains('*') ? "has a * before its end: write a name, a prefix and *, or only *" : nullptr;
 }
 
 const char* fault_of_service_pattern(std::string_view entry) {

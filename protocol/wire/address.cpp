@@ -29,7 +29,7 @@ std::string MacAddress::to_string() const {
 }
 
 std::optional<Ipv4Address> Ipv4Address::parse(std::string_view text) {
-    if (text.size() >= INET_ADDRSTRLEN || text.find('\0') != std::string_view::npos) return std::nullopt;
+    if (text.size() >= INET_ADDRSTRLEN || text.contains('\0')) return std::nullopt;
     std::array<std::byte, 4> bytes{};
     // inet_pton() rejects leading zeros, which some parsers (inet_aton) read as octal and others as decimal.
     if (inet_pton(AF_INET, std::string(text).c_str(), bytes.data()) != 1) return std::nullopt;
@@ -45,7 +45,7 @@ std::string Ipv4Address::to_string() const {
 
 std::optional<IpAddress> IpAddress::parse(std::string_view text) {
     if (const std::optional<Ipv4Address> address = Ipv4Address::parse(text)) return IpAddress(*address);
-    if (text.size() >= INET6_ADDRSTRLEN || text.find('\0') != std::string_view::npos) return std::nullopt;
+    if (text.size() >= INET6_ADDRSTRLEN || text.contains('\0')) return std::nullopt;
     std::array<std::byte, 16> bytes{};
     if (inet_pton(AF_INET6, std::string(text).c_str(), bytes.data()) != 1) return std::nullopt;
     const IpAddress address = load_v6(bytes.data());

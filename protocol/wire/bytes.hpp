@@ -37,14 +37,14 @@ inline void store(std::byte* to, T value) {
     asm("" : "+r"(value));
     return value;
 }
-[[nodiscard]] inline std::uint16_t load_be16(const std::byte* from) { return __builtin_bswap16(load_le16(from)); }
-[[nodiscard]] inline std::uint32_t load_be32(const std::byte* from) { return __builtin_bswap32(load_le32(from)); }
+[[nodiscard]] inline std::uint16_t load_be16(const std::byte* from) { return std::byteswap(load_le16(from)); }
+[[nodiscard]] inline std::uint32_t load_be32(const std::byte* from) { return std::byteswap(load_le32(from)); }
 
 inline void store_u8(std::byte* to, std::uint8_t value) { *to = std::byte{value}; }
 inline void store_le16(std::byte* to, std::uint16_t value) { detail::store(to, value); }
 inline void store_le32(std::byte* to, std::uint32_t value) { detail::store(to, value); }
 inline void store_le64(std::byte* to, std::uint64_t value) { detail::store(to, value); }
-inline void store_be16(std::byte* to, std::uint16_t value) { detail::store(to, __builtin_bswap16(value)); }
-inline void store_be32(std::byte* to, std::uint32_t value) { detail::store(to, __builtin_bswap32(value)); }
+inline void store_be16(std::byte* to, std::uint16_t value) { detail::store(to, std::byteswap(value)); }
+inline void store_be32(std::byte* to, std::uint32_t value) { detail::store(to, std::byteswap(value)); }
 
 }  // namespace bowline::protocol::wire

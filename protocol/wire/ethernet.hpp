@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -106,7 +107,7 @@ struct ParsedFrame {
                                                      std::uint8_t protocol = kIpProtocolUdp) {
     // Byte-swapped to match what checksum_add() would load from the wire.
     const std::uint64_t rest =
-        std::uint64_t{__builtin_bswap16(protocol)} + __builtin_bswap16(static_cast<std::uint16_t>(bytes));
+        std::uint64_t{std::byteswap(std::uint16_t{protocol})} + std::byteswap(static_cast<std::uint16_t>(bytes));
     return load_u8(ip) >= 0x60 ? checksum_add(rest, {ip + 8, 32}) : checksum_add(rest, {ip + 12, 8});
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -67,7 +68,7 @@ public:
             store_be16(udp_payload - ip_udp_bytes(true) + 4, udp_bytes);
         } else [[likely]] {
             std::byte* const ip = udp_payload - ip_udp_bytes(false);
-            const std::uint16_t ip_bytes = __builtin_bswap16(static_cast<std::uint16_t>(kIpv4Bytes + udp_bytes));
+            const std::uint16_t ip_bytes = std::byteswap(static_cast<std::uint16_t>(kIpv4Bytes + udp_bytes));
             std::uint16_t checksum = 0;
             const bool borrow = __builtin_sub_overflow(ip_checksum_, ip_bytes, &checksum);  // RFC 1624, equation 4
             store_le16(ip + 2, ip_bytes);
@@ -102,7 +103,7 @@ private:
     static constexpr std::size_t kUdpPayloadMax = 65535 - kIpv4Bytes - kUdpBytes;
 
     [[nodiscard]] std::uint64_t pseudo_sum(std::size_t udp_payload_bytes) const {
-        return pseudo_sum_ + __builtin_bswap16(static_cast<std::uint16_t>(kUdpBytes + udp_payload_bytes));
+        return pseudo_sum_ + std::byteswap(static_cast<std::uint16_t>(kUdpBytes + udp_payload_bytes));
     }
 
     std::array<std::byte, kWriteBytes> bytes_{};  ///< the headers, right-aligned; IP total length and checksums are 0

@@ -216,7 +216,7 @@ void ReplicaEnd::damage_snapshot(const std::string& topic) {
     Machine* const machine = parts_.world.machines[parts_.node].get();
     std::string newest;
     for (const std::string& path : machine != nullptr ? machine->disk().files() : std::vector<std::string>()) {
-        newest = path.find("/snapshot.0") != std::string::npos ? std::max(newest, path) : newest;
+        newest = path.contains("/snapshot.0") ? std::max(newest, path) : newest;
     }
     if (!newest.empty()) {
         const auto has_older = [&](const replicas::StartingPoints& points) {

@@ -414,7 +414,7 @@ ScenarioResult run_scenario(const Scenario& scenario, Arena& arena, const Scenar
     if (!result.ok() && options.last_lines > 0) {
         std::deque<std::string> last;
         const Simulation::Trace keep = [&](const std::string& line) {
-            if (line.find(" HEARTBEAT ") != std::string::npos) {
+            if (line.contains(" HEARTBEAT ")) {
                 return;  // seconds of heartbeats would push out the useful lines
             }
             last.push_back(line);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -41,7 +42,7 @@ public:
         append(ip);
         append(rte_udp_hdr{htons(5000), htons(5000), htons(kUdpBytes), 0});
         append(std::array<char, 10>{"session 1"});
-        append(__builtin_bswap64(++sent_.at(feed)));
+        append(std::byteswap(++sent_.at(feed)));
         append(std::array<std::uint16_t, 2>{htons(1), htons(kBytes - 22)});  // one message, and its length
         append(std::array<char, kBytes - 22>{});
         return rte_eth_tx_burst(0, 0, &frame, 1) == 1;

@@ -13,7 +13,8 @@ released = {'suite': 'dpdk', 'timeout': 180}
 as_a_user = {
   'link_with': [shared_lib, testing_lib],
   'dependencies': threads,
-  'c_args': '-D_XOPEN_SOURCE=700',
+  'c_args': ['-std=c11', '-D_XOPEN_SOURCE=700'],
+  'cpp_args': '-std=c++20',
   'override_options': ['optimization=0'],
   'implicit_include_directories': false,
 }

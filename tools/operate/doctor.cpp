@@ -225,8 +225,7 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
     if (const Result<void> usable = dataplane::check_device(spec, 0); !usable) {
         // Every other error has its own remedy.
         const std::string& why = usable.error().message;
-        const bool lacks_privilege =
-            why.find("CAP_") != std::string::npos && why.find("withholds") == std::string::npos;
+        const bool lacks_privilege = why.contains("CAP_") && !why.contains("withholds");
         const bool is_unbound = listed != listings.end() && spec.on_pci() && !listed->usable;
         const std::string mend = lacks_privilege ? dataplane::setcap_command(spec.kind)
                                  : is_unbound    ? listed->note

@@ -198,7 +198,7 @@ Findings check_journal(const Config& config, const nlohmann::ordered_json& topic
     const bool runs = !topics.is_null();
     const std::string place = existing_part(config.journal);
     if (const std::string why = runs ? "" : why_unusable(config.journal, place); !why.empty()) {
-        const bool has_advice = why.find("; ") != std::string::npos;
+        const bool has_advice = why.contains("; ");
         return {{"journal", Verdict::stops, why,
                  has_advice ? "" : "set `journal` to a folder that the node's user may write to"}};
     }

@@ -130,10 +130,10 @@ Finding check_clock_source(const std::string& root) {
         return {"clock", Verdict::good, current + ": read without a system call", ""};
     }
     const std::string offered = " " + first_line(folder + "/available_clocksource") + " ";
-    const std::string best = offered.find(" arch_sys_counter ") != std::string::npos ? "arch_sys_counter" : "tsc";
+    const std::string best = offered.contains(" arch_sys_counter ") ? "arch_sys_counter" : "tsc";
     return {"clock", Verdict::slows,
             fmt::format("the kernel's clock is '{}', not {}: reading it is a system call", current, best),
-            offered.find(" " + best + " ") != std::string::npos
+            offered.contains(" " + best + " ")
                 ? "echo " + best + " >/sys/devices/system/clocksource/clocksource0/current_clocksource"
                 : "boot with the kernel parameter tsc=reliable, if the machine's TSC is stable"};
 }
@@ -262,8 +262,8 @@ Finding check_own_address(const std::string& address, const std::string& holder)
                         "another program uses that address, leave it there and give the engine another",
                         address, holder),
             // Without its prefix length, `del` finds only an IPv4 address.
-            (address.find(':') == std::string::npos ? fmt::format("ip address del {} dev {}", address, holder)
-                                                    : fmt::format("ip address flush dev {} to {}", holder, address)) +
+            (!address.contains(':') ? fmt::format("ip address del {} dev {}", address, holder)
+                                    : fmt::format("ip address flush dev {} to {}", holder, address)) +
                 ", or another address for the engine"};
 }
 

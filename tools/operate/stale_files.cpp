@@ -105,7 +105,7 @@ std::vector<StaleFile> find_stale_files(const StalePlaces& places) {
     };
     std::error_code ignored;
     look(StaleFile::Kind::huge_page, places.huge_pages, [&](const fs::path& path) {
-        return path.filename().string().find("map_") != std::string::npos && fs::is_regular_file(path, ignored);
+        return path.filename().string().contains("map_") && fs::is_regular_file(path, ignored);
     });
     look(StaleFile::Kind::runtime_folder, places.runtime,
          [&](const fs::path& path) { return fs::is_directory(fs::symlink_status(path, ignored)); });

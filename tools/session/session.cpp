@@ -65,7 +65,7 @@ std::string attempts(const Session& session) {
     constexpr std::array<std::string_view, 5> telling = {"arp", "hello", "handshake", "checksum", "vlan"};
     std::string list;
     for (const Counter& counter : session.engine.counters()) {
-        const auto contains = [&](std::string_view word) { return counter.name.find(word) != std::string::npos; };
+        const auto contains = [&](std::string_view word) { return counter.name.contains(word); };
         const bool total = std::find(totals.begin(), totals.end(), counter.name) != totals.end();
         if (total || (counter.value != 0 && std::any_of(telling.begin(), telling.end(), contains))) {
             list += fmt::format("{}{}={}", list.empty() ? "" : " ", counter.name, counter.value);

@@ -205,7 +205,7 @@ Result<void> explore_all(const SimOptions& options) {
         }
     }
     if (!violation.empty()) {
-        if (violation.find('\n') != std::string::npos) {
+        if (violation.contains('\n')) {
             print_line(violation);  // an error message has only one line
         }
         return Error{Error::Kind::system, first_line(violation)};

@@ -43,7 +43,7 @@ lint_tidy() {
     ninja -C build-lint build.ninja
     local plugin=$PWD/build-lint/tidy_scope.so
     [[ $plugin -nt tools/tasks/tidy_scope.cpp ]] ||
-        g++ -std=c++17 -shared -fPIC -isystem "$(llvm-config-14 --includedir)" tools/tasks/tidy_scope.cpp -o "$plugin"
+        clang++-14 -std=c++17 -shared -fPIC -isystem "$(llvm-config-14 --includedir)" tools/tasks/tidy_scope.cpp -o "$plugin"
     python3 tests/tasks/tidy_test.py "$plugin" # a checker that sees nothing would pass too
     # Like the compilers, clang-tidy runs faster when malloc uses transparent huge pages.
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 tools/tasks/tidy.py build-lint "$plugin" "$@"

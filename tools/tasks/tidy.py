@@ -94,7 +94,7 @@ def check(unit: Unit, folder: Path, plugin: Path, precompiled: list[str]) -> str
     if unit.file.suffix in HEADERS:
         options.append("--checks=-misc-unused-using-decls,-misc-unused-alias-decls")  # they are for its includers
         # Among the flags, this would make clang-tidy drop them all.
-        options.append(f"--extra-arg-before=-x{'c' if '-std=c11' in flags else 'c++'}-header")
+        options.append(f"--extra-arg-before=-x{'c' if {'-std=c11', '-std=c2x'} & {*flags} else 'c++'}-header")
     done = subprocess.run(["clang-tidy-14", "--load", str(plugin), *options, str(unit.file.resolve()), "--", *flags],
                           cwd=folder, env=environment, capture_output=True, text=True, check=False)
     if done.returncode == 0:

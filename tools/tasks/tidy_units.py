@@ -30,11 +30,13 @@ UNBUILT = {
     "tests/e2e/helpers/slow_clock.c": "echo -fPIC",
     "tests/bindings/java/layouts.c": "echo -std=c11 -I../include",
     "java/src/main/c/bowline_jni.c":
-        'jdk=$(realpath "$(command -v javac)"); echo -std=c11 -I../include -isystem "${jdk%/bin/*}/include"'
+        'jdk=$(realpath "$(command -v javac)"); echo -std=c2x -I../include -isystem "${jdk%/bin/*}/include"'
         ' -isystem "${jdk%/bin/*}/include/linux"',
-    "tools/tasks/precompiled.hpp": "echo -std=c++20 -I.. -I../include",
+    "tools/tasks/precompiled.hpp": "echo -std=c++2b -I.. -I../include",
     "tools/tasks/tidy_scope.cpp": "echo -std=c++17 -isystem $(llvm-config-14 --includedir)",
 }
+# Clang 14 knows these standards only by their draft names.
+DRAFT_NAMES = {"-std=c++23": "-std=c++2b", "-std=c23": "-std=c2x"}
 # It includes a header that only Maven can generate.
 UNCHECKED = {Path("java/examples/sbe/reader.cpp")}
 
@@ -69,7 +71,7 @@ def built_units(folder: Path, graph: SourceGraph) -> list[Unit]:
     for entry in json.loads((folder / "compile_commands.json").read_text()):
         file = from_root(entry["file"])
         sources = list(map(from_root, INCLUDE.findall(file.read_text()))) if "-unity" in file.name else [file]
-        words = shlex.split(entry["command"])
+        words = [DRAFT_NAMES.get(word, word) for word in shlex.split(entry["command"])]
         first_flag = next(i for i, word in enumerate(words) if word.startswith("-"))
         if ours := [source for source in sources if source in graph.text]:
             units[file] = Unit(file, ours, words[first_flag:words.index("-MD")])

@@ -68,7 +68,7 @@ std::size_t largest_message(const PublicationOptions& options) {
 /// Why a line of --keyed may not be read as its author meant it; or null.
 const char* doubt_about(std::string_view line) {
     const auto [symbol, rest] = first_field(line);
-    if (rest.find('\r') != std::string_view::npos) {
+    if (rest.contains('\r')) {
         return "a CR alone does not end a line; if it should, convert the input with `tr '\\r' '\\n'`";
     }
     bool is_ascii = true;

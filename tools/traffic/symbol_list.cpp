@@ -45,7 +45,7 @@ std::string SymbolList::insert(std::string_view symbol) {
 }
 
 std::string SymbolList::insert_line(std::string_view line) {
-    if (line.size() > kTopicKeyedMessageMax && line.find('\0') == std::string_view::npos) {
+    if (line.size() > kTopicKeyedMessageMax && !line.contains('\0')) {
         return fmt::format("the line is longer than {} bytes; write one symbol per line", kTopicKeyedMessageMax);
     }
     if (std::ranges::any_of(line, [](char letter) { return letter < ' ' || letter > '~'; })) {

@@ -41,7 +41,7 @@ Result<void> TopicFeed::subscribe() {
         const Result<Subscription> subscription = engine_.subscribe(pattern, beginning_.options);
         if (!subscription) {
             // The engine's advice for this case is meant for programs.
-            const bool overlaps = subscription.error().message.find("cannot share a topic") != std::string::npos;
+            const bool overlaps = subscription.error().message.contains("cannot share a topic");
             return overlaps ? usage_error(fmt::format("pattern '{}' overlaps an earlier one: with --key, --key-file or "
                                                       "--conflate-after, no two patterns may match the same topic",
                                                       pattern))

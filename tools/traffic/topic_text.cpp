@@ -45,12 +45,12 @@ std::size_t closing_quote(std::string_view text) {
 }  // namespace
 
 std::string format_position(const TopicPosition& position) {
-    return fmt::format("{1}{0}{2}{0}{3:016x}{0}{4}", position.publisher.find(':') == std::string::npos ? ':' : ' ',
-                       position.publisher, position.topic, position.epoch, position.next);
+    return fmt::format("{1}{0}{2}{0}{3:016x}{0}{4}", !position.publisher.contains(':') ? ':' : ' ', position.publisher,
+                       position.topic, position.epoch, position.next);
 }
 
 std::optional<TopicPosition> parse_position(std::string_view text) {
-    const char separator = text.find(' ') == std::string_view::npos ? ':' : ' ';
+    const char separator = !text.contains(' ') ? ':' : ' ';
     const std::optional<std::uint64_t> next = whole_number(take_last_field(text, separator), 10);
     const std::optional<std::uint64_t> epoch = whole_number(take_last_field(text, separator), 16);
     const std::size_t at = text.find(separator);

@@ -108,9 +108,9 @@ PageChoice choose_pages(const EalOptions& options) {
             return {.hugepages = true, .warning = {}, .refusal = {}};
         }
         trouble = "hugepages are free, but unavailable to this process (" + why_not + ")";
-        if (why_not.find("hugetlb limit") != std::string::npos) {
+        if (why_not.contains("hugetlb limit")) {
             remedy = "raise that limit";
-        } else if (why_not.find("get_mempolicy") != std::string::npos) {
+        } else if (why_not.contains("get_mempolicy")) {
             remedy = "allow that call";
         }
     }
@@ -167,7 +167,7 @@ std::string shell_line(const std::vector<std::string>& arguments) {
 
 /// Derives the cause and a suggested fix from the captured log.
 std::string mend(const std::string& log, int error, bool hugepages) {
-    const auto said = [&log](const char* text) { return log.find(text) != std::string::npos; };
+    const auto said = [&log](const char* text) { return log.contains(text); };
     if (error == EMFILE || said("Too many open files")) {
         return "not enough file descriptors: raise the limit (ulimit -n)";
     }

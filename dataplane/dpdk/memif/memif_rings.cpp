@@ -52,7 +52,7 @@ std::span<std::byte> memif_ring_region() {
     for (std::string line; std::getline(maps, line);) {
         std::uintptr_t begin = 0;
         std::uintptr_t end = 0;
-        if (line.find("/memfd:memif_region_0") != std::string::npos &&
+        if (line.contains("/memfd:memif_region_0") &&
             std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR, &begin, &end) == 2) {
             if (!region.empty()) {
                 return {};

@@ -1,5 +1,7 @@
 #include "protocol/wire/checksum.hpp"
 
+#include <bit>
+
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
@@ -20,11 +22,11 @@ std::uint16_t naive_checksum(std::span<const std::byte> bytes) {
     return static_cast<std::uint16_t>(~sum);
 }
 
-std::uint16_t on_the_wire(std::uint16_t checksum) { return __builtin_bswap16(checksum); }
+std::uint16_t on_the_wire(std::uint16_t checksum) { return std::byteswap(checksum); }
 
 TEST(Checksum, MatchesTheExampleOfRfc1071) {
     const Bytes bytes = from_hex("0001 f203 f4f5 f6f7");
-    EXPECT_EQ(checksum_fold(checksum_add(0, bytes)), __builtin_bswap16(0xDDF2));
+    EXPECT_EQ(checksum_fold(checksum_add(0, bytes)), std::byteswap(std::uint16_t{0xDDF2}));
     EXPECT_EQ(on_the_wire(internet_checksum(bytes)), 0x220D);
 }
 

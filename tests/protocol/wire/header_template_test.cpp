@@ -1,5 +1,7 @@
 #include "protocol/wire/header_template.hpp"
 
+#include <bit>
+
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
@@ -68,7 +70,7 @@ TEST(HeaderTemplate, FillsInThePseudoHeaderSumForADevice) {
     EXPECT_EQ(to_hex(std::span(buffer.bytes).subspan(kRoom - 8, 8)), packed("b01e b01f 0031 1445"));
     // Emulate the device: sum the datagram as is, complement, store.
     const std::span<const std::byte> datagram = std::span(buffer.bytes).subspan(kRoom - 8);
-    EXPECT_EQ(__builtin_bswap16(internet_checksum(datagram)), 0xC7B1);
+    EXPECT_EQ(std::byteswap(internet_checksum(datagram)), 0xC7B1);
 }
 
 TEST(HeaderTemplate, SkipsTheChecksumAgain) {

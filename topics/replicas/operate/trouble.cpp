@@ -19,7 +19,7 @@ std::string advice_to_reach(const std::string& names) {
 }
 
 bool advises_loss(const std::string& trouble) {
-    return trouble.find("ctl force-leader") != std::string::npos || trouble.find("journal away") != std::string::npos;
+    return trouble.contains("ctl force-leader") || trouble.contains("journal away");
 }
 
 }  // namespace
