@@ -27,10 +27,11 @@ if is_complete
     depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   test('recording-large', python, args: [recording_test, 'LargeRecordings'], env: environment,
     depends: [bowline, shared_lib], suite: ['dpdk', 'slow'], timeout: 600)
-  # The versions that python/pyproject.toml lists.
-  foreach version : ['3.10', '3.11', '3.12', '3.13', '3.14']
-    test('python-' + version, files('on_version.sh'), args: version, env: environment,
-      depends: [bowline, shared_lib, testing_lib], suite: ['pythons', 'slow'], timeout: 900)
+  # The versions that python/pyproject.toml lists. CI runs the latest.
+  foreach version : ['3.10', '3.11', '3.12', '3.13', '3.14', '3.15']
+    test('python-' + version, files('on_version.sh'), args: version, env: environment, priority: 1000,
+      depends: [bowline, shared_lib, testing_lib], suite: version == '3.15' ? 'bindings' : ['pythons', 'slow'],
+      timeout: 900)
   endforeach
   test('python-pip', files('pip.sh'), suite: ['new-projects', 'slow'], timeout: 900)
 elif not (dpdk.found() or curl.found() or prometheus.found() or is_sanitized)

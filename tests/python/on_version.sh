@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the package's tests on one version of Python. Usage: on_version.sh 3.10
-# An interpreter on PATH is used if it has all optional packages. Otherwise micromamba installs one in ~/.cache/bowline.
+# An interpreter on PATH is used. If it lacks an optional package, pip installs them in ~/.cache/bowline. Without an
+# interpreter, micromamba installs one there.
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_bowline
 version=$1
@@ -10,11 +11,19 @@ prefix=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/python-$version
 interpreter_behind() { "$1" -c 'import ctypes, numpy, pandas, pyarrow, sys; print(sys.executable)' 2>/dev/null; }
 
 if ! python=$(interpreter_behind "python$version" || interpreter_behind "$prefix/bin/python$version"); then
-    command -v micromamba >/dev/null || leave_out "needs python$version with numpy, pandas and pyarrow, or micromamba on PATH"
-    step "installing Python $version"
-    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" \
-        numpy pandas pyarrow-core ||
-        fail "micromamba could not install Python $version into $prefix"
+    rm -rf "$prefix" # what an interrupted installation has left
+    if "python$version" -c 'import ctypes, ensurepip' 2>/dev/null; then
+        step "installing the optional packages"
+        { "python$version" -m venv "$prefix" &&
+            "$prefix/bin/pip" install --quiet --only-binary :all: numpy pandas pyarrow; } ||
+            fail "pip could not install them into $prefix"
+    else
+        command -v micromamba >/dev/null || leave_out "needs python$version or micromamba on PATH"
+        step "installing Python $version"
+        micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" \
+            numpy pandas pyarrow-core ||
+            fail "micromamba could not install Python $version into $prefix"
+    fi
     python=$prefix/bin/python$version
 fi
 
