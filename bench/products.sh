@@ -13,6 +13,8 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 build=$(realpath -m "${BUILD:-$root/build}")
 out=$(realpath -m "$build/bench/products")
 compared=()
+# shellcheck source=tools/tasks/deps.sh
+source "$root/tools/tasks/deps.sh"
 export BOWLINE_LIB_DIR=$build/engine BOWLINE_LIBRARY=$build/engine/libbowline.so.1
 
 fail() {
@@ -57,34 +59,29 @@ add_jvms() {
     add "JGroups ${BASH_REMATCH[2]}" jgroups udp "${JVM_SIZE:-[0-9]+}" "${run[@]}" jgroups
 }
 
-# is_at_least NEEDED VERSION
-is_at_least() { [[ -n $2 ]] && printf '%s\n' "$1" "$2" | sort -C -V; }
-
-# add_crate CRATE NAME PROVIDERS: builds the adapter bench/CRATE. If Debian's Rust is too old, it tries rustup's.
+# add_crate CRATE NAME PROVIDERS: builds the adapter bench/CRATE.
 add_crate() {
-    local manifest=$root/bench/$1/Cargo.toml needed folder
-    needed=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' "$manifest")
-    for folder in "$(dirname "$(command -v cargo)")" "${CARGO_HOME:-$HOME/.cargo}/bin"; do
-        is_at_least "$needed" "$("$folder/cargo" --version 2>/dev/null | cut -d ' ' -f 2)" || continue
-        # Cargo writes a lock file beside the manifest, so it gets a copy.
-        mkdir -p "$out/copy/bench/$1"
-        cp -rp "${manifest%/*}"/{Cargo.toml,src} "$out/copy/bench/$1"
-        ln -sfn "$root/rust" "$out/copy/rust"
-        PATH=$folder:$PATH cargo build --quiet --release --manifest-path "$out/copy/bench/$1/Cargo.toml" \
-            --target-dir "$out/target"
-        [[ -x $build/bench/peers/peer-library ]] || ninja --quiet -C "$build" bench/peers/peer-library >&2
-        add "$2" "$1" "$3" '[0-9]+' env "LD_LIBRARY_PATH=$BOWLINE_LIB_DIR${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" \
-            "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_$1.so" "$build/bench/peers/peer-library"
+    local lacking
+    lacking=$(toolchains_missing rust)
+    if [[ -n $lacking ]]; then
+        printf 'warning: left out: %s: it needs %s\n' "$2" "$lacking" >&2
         return
-    done
-    printf 'warning: left out: %s: it needs Rust %s or later, which rustup installs\n' "$2" "$needed" >&2
+    fi
+    # Cargo writes a lock file beside the manifest, so it gets a copy.
+    mkdir -p "$out/copy/bench/$1"
+    cp -rp "$root/bench/$1"/{Cargo.toml,src} "$out/copy/bench/$1"
+    ln -sfn "$root/rust" "$out/copy/rust"
+    cargo build --quiet --release --manifest-path "$out/copy/bench/$1/Cargo.toml" --target-dir "$out/target"
+    [[ -x $build/bench/peers/peer-library ]] || ninja --quiet -C "$build" bench/peers/peer-library >&2
+    add "$2" "$1" "$3" '[0-9]+' env "LD_LIBRARY_PATH=$BOWLINE_LIB_DIR${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" \
+        "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_$1.so" "$build/bench/peers/peer-library"
 }
 
 add_aeron_in_c() {
     local name
     name="Aeron $(sed -n 's/.* # Aeron //p' "$root/bench/aeron/Cargo.toml") in C"
-    if ! is_at_least 3.30 "$("${CMAKE:-cmake}" --version 2>/dev/null | sed -n '1s/.* //p')"; then
-        printf 'warning: left out: %s: it needs CMake 3.30 or later, in PATH or in CMAKE\n' "$name" >&2
+    if ! upstream_at_least "$("${CMAKE:-cmake}" --version 2>/dev/null)" 4.4; then
+        printf 'warning: left out: %s: it needs CMake 4.4 or later, in PATH or in CMAKE\n' "$name" >&2
     elif ! pkg-config --exists libbsd uuid ||
         ! compgen -G "${LIBCLANG_PATH:-/usr/lib/llvm-*/lib}/libclang*.so*" >/dev/null; then
         printf 'warning: left out: %s: it needs libbsd-dev, uuid-dev and libclang-dev, or LIBCLANG_PATH\n' "$name" >&2
@@ -97,9 +94,8 @@ add_aeron_in_c() {
 [[ -x $build/tools/bowline ]] || fail "there is no $build/tools/bowline: ./run build"
 [[ ${JVM_SAMPLES:-3} =~ ^[1-9][0-9]{0,3}$ ]] || fail "JVM_SAMPLES must be a number from 1 to 9999"
 [[ ${JVM_SIZE:-} != *[^0-9]* ]] || fail "JVM_SIZE must be a number of bytes"
-if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
-    fail "this needs Maven and a JDK: ./run deps bench"
-fi
+lacking=$(toolchains_missing jdk maven)
+[[ -z $lacking ]] || fail "this needs $lacking"
 mkdir -p "$out"
 add_crate rust "Bowline in Rust" host
 add_jvms

@@ -1,4 +1,5 @@
-# Runs one command as root on Debian 12, for the other workflows. The command installs the packages that it needs.
+# Runs one command as root on Debian 12, for the other workflows. The command installs the packages that it needs, and
+# this installs the toolchains.
 name: In Debian
 on:
   workflow_call:
@@ -17,13 +18,18 @@ jobs:
       # The tests use namespaces, loop devices and huge pages. The init process reaps the nodes that they kill.
       options: --privileged --init
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # old releases are built from the history
       - run: git config --global --add safe.directory "$PWD"
-      - if: inputs.name == 'pythons' || inputs.name == 'manifests' || inputs.name == 'conda'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .github/toolchains.sh /opt/toolchains && echo /opt/toolchains/bin >>"$GITHUB_PATH"
+      - uses: dtolnay/rust-toolchain@master
+        with:
+          toolchain: '1.100'
+          components: clippy, rustfmt
+          targets: aarch64-unknown-linux-gnu
       - run: ${{ inputs.command }}
       - if: failure()
         uses: actions/upload-artifact@v4

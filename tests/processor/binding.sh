@@ -9,13 +9,16 @@ printf '#!/usr/bin/env bash\nexec aarch64-linux-gnu-gcc %q -Wl,--allow-shlib-und
 chmod +x "$work/bin/linker"
 case $1 in
     java)
-        javac=$(realpath /usr/lib/jvm/default-java/bin/javac)
-        ln -s "$javac" "$root/usr/lib/jvm/default-java/bin/java" "$work/jdk/bin"
+        export QEMU_LD_PREFIX=${root%/*}/java-root
+        javac=$(realpath "$(command -v javac)")
+        ln -s "$javac" "$QEMU_LD_PREFIX"/usr/lib/jvm/java-25-*/bin/java "$work/jdk/bin"
         ln -s "${javac%/bin/*}/include" "$work/jdk"
         export JAVA_HOME=$work/jdk CC=$work/bin/linker
         ;;
     rust)
-        export CARGO_BUILD_TARGET=aarch64-unknown-linux-gnu RUSTFLAGS="--sysroot=$root/usr -Clinker=$work/bin/linker"
+        export CARGO_BUILD_TARGET=aarch64-unknown-linux-gnu RUSTFLAGS=-Clinker=$work/bin/linker
+        [[ -d $(rustc --print target-libdir --target "$CARGO_BUILD_TARGET") ]] ||
+            leave_out "needs Rust's library for arm64: rustup target add $CARGO_BUILD_TARGET"
         ;;
 esac
 PATH=$work/bin:$PATH "$work/bin/python3" "$source_root/tests/bindings/run.py" "$work/programs" "$1"

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -338,11 +339,25 @@ class Elsewhere(Machine):
     def test_every_package_has_an_upstream_name_and_a_way_to_find_it(self):
         self.new_machine(RHEL)
         names = self.shell(f"list_deps {GROUPS}").stdout.splitlines()
-        only_debians = {"build-essential", "dpkg-dev", "junit5", "librust-tokio-dev", "qemu-user-static",
-                        "g++-aarch64-linux-gnu", "dpdk"}
+        only_debians = {"build-essential", "dpkg-dev", "junit5", "qemu-user-static", "g++-aarch64-linux-gnu", "dpdk"}
         self.assertEqual(len(names), len(set(self.words(f"deps_of {GROUPS}")) - only_debians))
         missing = self.shell(f"ensure_deps {GROUPS}").stderr
         self.assertEqual([name for name in names if f"\n  {name}" not in missing], [])
+
+    def test_a_toolchain_that_is_missing_or_too_old_is_named(self):
+        self.command("rustc", "echo rustc 1.63.0")
+        self.command("javac", "echo javac 25")
+        self.assertEqual(self.shell("toolchains_missing rust jdk maven").stdout,
+                         "Rust 1.100 or later (command rustc), Maven 3.10 or later (command mvn)\n")
+        self.command("rustc", "echo rustc 1.100.1")
+        self.assertEqual(self.shell("toolchains_missing rust jdk; toolchains_missing").stdout, "\n\n")
+
+    def test_least_toolchains_are_those_of_the_bindings(self):
+        for entry, name, pattern in (("rust", "rust/Cargo.toml", r'rust-version = "(.*)"'),
+                                     ("jdk", "java/pom.xml", r"compiler.release>(\d+)"),
+                                     ("maven", "java/pom.xml", r"<requireMavenVersion>\s*<version>([\d.]+)")):
+            least = re.search(pattern, (DEPS.parents[2] / name).read_text())[1]
+            self.assertIn(f" {least} or later", self.shell(f"toolchains_missing {entry}").stdout)
 
     def test_least_versions_are_those_of_the_build(self):
         self.new_machine(RHEL)

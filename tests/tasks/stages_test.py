@@ -50,7 +50,8 @@ fi
 """
 # The tiny project installs nothing, takes no huge pages and has no other Debian.
 STAND_INS = {
-    "deps.sh": "ensure_deps() { :; }; clang_version() { echo none; }; deps_system() { echo other; }",
+    "deps.sh": "ensure_deps() { :; }; clang_version() { echo none; }; deps_system() { echo other; }\n"
+               'toolchains_missing() { [[ " $* " != *" ${LACKS:-nothing} "* ]] || echo "a newer $LACKS"; }',
     "demo.sh": '#!/bin/sh\n"$BOWLINE" && echo "ran $BOWLINE"',
     "hugepages.sh": "hugepages_may_reserve() { :; }; hugepages_borrow() { echo $1 pages; }; hugepages_restore() { :; }",
     "other_debian.sh": "#!/bin/sh\necho needs a mirror; exit 1",
@@ -133,6 +134,11 @@ class Stages(unittest.TestCase):
     def test_a_stages_quick_tests_run_by_themselves(self):
         status, output, ran = self.run_task("test", "--quick", "e2e")
         self.assertEqual((status, ran), (0, ["nodes"]), output)
+
+    def test_a_stage_without_its_toolchain_is_left_out(self):
+        status, output, ran = self.run_task("test", "bindings", "nassau", LACKS="maven")
+        self.assertEqual((status, ran), (0, ["languages"]), output)
+        self.assertIn("left out: nassau: needs a newer maven", output)
 
     def test_what_cannot_run_is_named_and_fails_if_all_is_required(self):
         status, output, _ = self.run_task("test", "debian")

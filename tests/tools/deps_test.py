@@ -51,6 +51,7 @@ def owners(paths):
             for path in names}
 
 
+TOOLCHAINS = {"java", "javac", "mvn"}  # Debian's are too old, so the stages look for them: see test.sh
 SLOW_SCRIPTS = ("journal_file_systems.sh", "packages.sh", "release.sh", "symbols_released.sh", "udp_released.sh")
 
 
@@ -88,6 +89,7 @@ class DepsTest(unittest.TestCase):
             for line in re.findall(r"^ *need_command ([\w .-]+)$", script.read_text(), re.MULTILINE):
                 names |= set(line.split())
         self.assertGreater(len(names), 5)
+        names -= TOOLCHAINS
         self.check({name: shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin") for name in sorted(names)}, self.promised)
 
     def test_commands_of_the_slow_tests(self):

@@ -11,7 +11,8 @@ cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
 
 readonly root=$PWD/build-arm64-root/root stage=tools/tasks/stage.sh
-export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1 PATH=/usr/bin:$PATH
+export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1
+prefer_debians_python
 
 # Debian 12's qemu-user keeps memory for each page that was ever mapped, which is 12 GB in the tests of topics. So the
 # backported one is used, unless QEMU_BINFMT names the folder of another.

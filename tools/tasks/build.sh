@@ -7,6 +7,22 @@ source tools/tasks/deps.sh
 compiler_launcher=$PWD/tools/tasks/compiler.sh
 job_counter=$PWD/tools/tasks/jobs.sh
 
+# The tests start Python thousands of times. Debian's own starts several times faster than a version manager's, and has
+# the packages that ./run installs. So the folders with another one go last, and the other tools stay the user's.
+prefer_debians_python() {
+    local folders folder first='' last=''
+    [[ $(deps_system) == debian-1? ]] || return 0
+    IFS=: read -ra folders <<<"$PATH"
+    for folder in "${folders[@]}"; do
+        if [[ -x $folder/python3 && ! $folder/python3 -ef /usr/bin/python3 ]]; then
+            last+=:$folder
+        else
+            first+=:$folder
+        fi
+    done
+    PATH=${first#:}$last
+}
+
 # configure FOLDER OPTIONS…: configures once; an existing directory keeps its options. Warnings are errors only in CI,
 # since a compiler that we have not tried may have new ones.
 configure() {

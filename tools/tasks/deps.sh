@@ -25,16 +25,16 @@ declare -gA deps=(
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev dpdk curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
             python3-numpy python3-pandas python3-pytest python3-zmq e2fsprogs xfsprogs prometheus git"
-    [ci]="doxygen default-jdk-headless junit5 rustc cargo rustfmt rust-clippy strace"
+    [ci]="doxygen junit5 strace"
     [all]="qemu-system-x86 debootstrap debhelper build-essential patchelf python3-venv doxygen btrfs-progs junit5 libmnl-dev
-           default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev qemu-user-static g++-aarch64-linux-gnu"
+           qemu-user-static g++-aarch64-linux-gnu"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy default-jdk-headless
             clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev"
     [docs]="python3 doxygen"
     [transports]="$deps_of_transports"
-    [bench]="$deps_of_transports default-jdk-headless maven"
+    [bench]="$deps_of_transports"
 )
 
 # The entries without which a group's task cannot start. Without any other, it leaves something out.

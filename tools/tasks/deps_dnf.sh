@@ -8,7 +8,7 @@ declare -gA dnf_names=(
     [iproute2]="iproute iproute-tc" [librapidcheck-dev]=rapidcheck-devel [libasio-dev]=asio-devel
     [valgrind]="valgrind valgrind-devel" [clang-N]=clang [libclang-rt-N-dev]=compiler-rt [llvm-N]=llvm
     [iputils-ping]=iputils [tshark]=wireshark-cli [dpdk-dev]=dpdk-tools [etcd-server]=etcd
-    [prometheus]=/usr/bin/promtool [mypy]=python3-mypy [python3-venv]=python3 [rustc]=rust [rust-clippy]=clippy
+    [prometheus]=/usr/bin/promtool [mypy]=python3-mypy [python3-venv]=python3
     [clang-14]=clang14 [clang-format-14]=clang14-tools-extra [clang-tidy-14]=clang14-tools-extra
     [libclang-14-dev]=clang14-devel [llvm-14-dev]=llvm14-devel [shellcheck]=ShellCheck [flake8]=python3-flake8
     [libiceoryx-posh-dev]=iceoryx-devel [default-jdk-headless]=java-devel

@@ -74,11 +74,6 @@ declare -gA upstream=(
     [qemu-system-x86]="command qemu-system-x86_64 - QEMU"
     [qemu-user-static]=debian
     [g++-aarch64-linux-gnu]=debian
-    [rustc]="command rustc 1.63 Rust"
-    [cargo]="command cargo - Cargo"
-    [rustfmt]="command rustfmt - rustfmt"
-    [rust-clippy]="command cargo-clippy - Clippy"
-    [librust-tokio-dev]=debian
     [build-essential]=debian
     [dpkg-dev]=debian
     [debootstrap]="command debootstrap - debootstrap"
@@ -102,12 +97,17 @@ declare -gA upstream=(
     [libzmq3-dev]="pkg-config libzmq - ZeroMQ"
     [default-jdk-headless]="command javac - a Java Development Kit"
     [junit5]=debian
-    [maven]="command mvn - Apache Maven"
+
+    # Debian's are too old, so these are in no group: see toolchains_missing.
+    [rust]="command rustc 1.100 Rust"
+    [jdk]="command javac 25 JDK"
+    [maven]="command mvn 3.10 Maven"
 )
 
-# upstream_at_least TEXT LEAST: whether the first version number in TEXT is LEAST or higher.
+# upstream_at_least TEXT LEAST: whether the first version number in TEXT is LEAST or higher. A JDK's may have no dot.
 upstream_at_least() {
-    [[ $2 == - ]] || { [[ $1 =~ [0-9]+(\.[0-9]+)+ ]] && printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV; }
+    [[ $2 != - ]] || return 0
+    [[ $1 =~ [0-9]+(\.[0-9]+)+ || $1 =~ [0-9]+ ]] && printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV
 }
 
 # upstream_found KIND WHAT LEAST-VERSION SUFFIX: SUFFIX is that of clang's commands.
@@ -170,4 +170,11 @@ upstream_names() {
             *) printf '%s (%s %s)\n' "$name" "${kind#llvm-}" "${what//,/, }" ;;
         esac
     done
+}
+
+# toolchains_missing ENTRY…: prints on one line those that are missing or too old.
+toolchains_missing() {
+    local names
+    names=$(printf '%s\n' "$@" | upstream_missing | upstream_names)
+    printf '%s\n' "${names//$'\n'/, }"
 }

@@ -7,9 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
 
-# The tests start Python thousands of times. Debian's own starts several times faster than a version manager's, and has
-# the packages that ./run installs.
-[[ $(deps_system) != debian-1? ]] || PATH=/usr/bin:$PATH
+prefer_debians_python
 
 readonly test_mib=800 # the memory for each of the tests that run at once
 readonly jobs_max=16  # starts of DPDK take turns on a machine, so more tests would only wait for each other

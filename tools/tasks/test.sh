@@ -12,6 +12,8 @@ source tools/tasks/hugepages.sh
 readonly hugepages_wanted=512 stage=tools/tasks/stage.sh jobs=tools/tasks/jobs.sh
 readonly side_by_side_mib=3600 # a compiler, and a test of each of three stages
 declare -rA script_of=([arm64]=tools/tasks/arm64.sh [debian]=tools/tasks/other_debian.sh) # instead of stage.sh
+declare -rA toolchains_of=([bindings]='rust jdk' [old-releases]='rust jdk' [new-projects]='rust jdk maven'
+    [nassau]='jdk maven' [arm64]='rust jdk')
 readonly results=build-results
 declare -rA tiers_of=([--quick]=quick [--ci]=ci [--slow]='ci all' [--all]='quick ci all')
 declare -A tier_of=() folder_of=() tests_of=()
@@ -128,6 +130,11 @@ side_by_side=false
 for name in "${stages[@]}"; do
     if [[ -n ${script_of[$name]:-} ]] && ! reason=$("${script_of[$name]}" can); then
         leave_out "$name: $reason"
+        continue
+    fi
+    # shellcheck disable=SC2086 # a list of words
+    if reason=$(toolchains_missing ${toolchains_of[$name]:-}) && [[ -n $reason ]]; then
+        leave_out "$name: needs $reason"
         continue
     fi
     rm -rf "${results:?}/$name"

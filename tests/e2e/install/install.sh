@@ -59,7 +59,7 @@ step "CMake, as docs/operate/INSTALL.md has it"
 mkdir "$work/cmake"
 cp hello.cpp "$work/cmake/program.cpp"
 {
-    printf 'cmake_minimum_required(VERSION 3.16)\nproject(desk CXX)\n'
+    printf 'cmake_minimum_required(VERSION 3.25...4.4)\nproject(desk CXX)\n'
     snippet cmake
     printf 'enable_language(C)\nadd_executable(world "%s")\n' "$source_root/tests/testing/c_world_test.c"
     printf 'target_link_libraries(world bowline::testing)\n'
