@@ -1,6 +1,6 @@
 """What the tests that bound a count have in common.
 
-counts.json has the instructions that each test has counted in the release build of g++ 12, under the test's name in
+counts.json has the instructions that each test has counted in the release build of g++ 16, under the test's name in
 meson.build. A bound is such a count plus the margin. record_counts.py renews the table.
 """
 

@@ -12,10 +12,10 @@ import tempfile
 from bounds import judge, save_counts
 
 UNITS = {"lines": 64, "pages": 4096}
-# (code, data) for the release build of g++ 12, with a few to spare for alignment. Lower them with every gain. What
+# (code, data) for the release build of g++ 16, with a few to spare for alignment. Lower them with every gain. What
 # stays cold on memif is the driver's: callgrind ignores prefetches.
 BOUNDS = {
-    ("host", "lines"): {"cold": (62, 64), "polled": (10, 12)},
+    ("host", "lines"): {"cold": (48, 64), "polled": (10, 12)},
     ("host", "pages"): {"cold": (10, 24), "polled": (2, 4)},
     ("memif", "lines"): {"cold": (210, 152), "polled": (66, 32)},
     ("memif", "pages"): {"cold": (24, 44), "polled": (7, 10)},

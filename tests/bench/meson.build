@@ -13,7 +13,7 @@ if not (has_valgrind and get_option('buildtype') == 'release' and not get_option
 endif
 
 # Another compiler gives other counts, but must keep to the same ratios.
-bounds_counts = cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and ipsec_mb.found()
+bounds_counts = cpp.get_id() == 'gcc' and cpp.version().startswith('16.') and ipsec_mb.found()
 # MALLOC_PERTURB_ would fill all that is allocated, which Valgrind does byte by byte.
 under_valgrind = {'env': ['MALLOC_PERTURB_=0'] + (bounds_counts ? [] : ['BOWLINE_ONLY_RATIOS=1']), 'suite': 'release',
   'timeout': 600}
@@ -47,7 +47,7 @@ if is_complete
 endif
 
 if not bounds_counts
-  why = 'its bounds are for g++ 12 with libipsec-mb'
+  why = 'its bounds are for g++ 16 with libipsec-mb'
   foreach name : ['instructions', 'commit-instructions', 'longest-poll', 'lone-message', 'rare-order', 'reply-path', 'costs-counts',
     'topic-instructions-counts', 'capture-instructions', 'journal-instructions']
     test(name, left_out, args: why, suite: 'release')

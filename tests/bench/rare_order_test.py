@@ -10,7 +10,7 @@ import tempfile
 
 from bounds import judge, save_counts
 
-# Code and data together, for the release build of g++ 12.
+# Code and data together, for the release build of g++ 16.
 BOUNDS = {"ingest-flowing": 25, "ingest-silent": 35, "topic-flowing": 25, "topic-silent": 35}
 
 

@@ -25,7 +25,7 @@ def run_tests(build):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("source", type=pathlib.Path,
-                        help="a release build of g++ 12, or a file that tests have written as $BOWLINE_COUNTS. If that "
+                        help="a release build of g++ 16, or a file that tests have written as $BOWLINE_COUNTS. If that "
                              "has several runs of a test, the highest counts are stored")
     source = parser.parse_args().source
     if not source.exists():
