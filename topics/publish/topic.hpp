@@ -144,25 +144,7 @@ struct Topic {
 
     Topic(protocol::topics::TopicId number, Label own_label, std::string called, TopicSettings wanted,
           std::span<std::byte> memory, std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
-          std::pmr::memory_resource* records = std::pmr::new_delete_resource())
-        : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1, wanted.has_timestamps),
-          message_max(std::min(
-              wanted.message_max,
-              wanted.shape.message_max() - (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0))),
-          keyed_message_max(wanted.shape.keyed_message_max -
-                            (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
-          is_stamped(wanted.has_timestamps),
-          gate(is_stamped ? 0 : message_max + 1),
-          id(number),
-          label(own_label),
-          name(std::move(called)),
-          settings(std::move(wanted)),
-          epoch(log_epoch),
-
-          subscribers(records),
-          peers(records),
-          journal(link),
-          early_times(records, now) {}
+          std::pmr::memory_resource* records = std::pmr::new_delete_resource());
 
     /// The topic to which the application sends: this one, or its stage.
     [[nodiscard]] Topic& front();
@@ -226,6 +208,27 @@ struct Stage {
     dataplane::topics::HeldCursor cursor;
     std::atomic<std::uint64_t> released;
 };
+
+inline Topic::Topic(protocol::topics::TopicId number, Label own_label, std::string called, TopicSettings wanted,
+                    std::span<std::byte> memory, std::uint64_t log_epoch, protocol::Time now, JournalLink* link,
+                    std::pmr::memory_resource* records)
+    : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1, wanted.has_timestamps),
+      message_max(std::min(
+          wanted.message_max,
+          wanted.shape.message_max() - (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0))),
+      keyed_message_max(wanted.shape.keyed_message_max -
+                        (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
+      is_stamped(wanted.has_timestamps),
+      gate(is_stamped ? 0 : message_max + 1),
+      id(number),
+      label(own_label),
+      name(std::move(called)),
+      settings(std::move(wanted)),
+      epoch(log_epoch),
+      subscribers(records),
+      peers(records),
+      journal(link),
+      early_times(records, now) {}
 
 inline Topic& Topic::front() { return stage != nullptr ? stage->topic : *this; }
 inline const Topic& Topic::front() const { return stage != nullptr ? stage->topic : *this; }
