@@ -37,5 +37,5 @@ def description() -> dict[str, Any]:
             "include_dirs": [str(PACKAGE.parent), str(PACKAGE.parent / "include")],
             "define_macros": [("Py_LIMITED_API", "0x030A0000")] if HAS_STABLE_ABI else [],
             "py_limited_api": HAS_STABLE_ABI,
-            "extra_compile_args": ["-std=c++2b", "-O2", "-g0", "-fvisibility=hidden"],
+            "extra_compile_args": ["-std=c++20", "-O2", "-g0", "-fvisibility=hidden"],
             "language": "c++"}

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <span>
+#include <type_traits>
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -29,6 +30,18 @@ TEST(CheckDeathTest, TheStandardLibraryChecksItsBoundsWheneverAssertionsAreOn) {
     if (has_assertions) {
         EXPECT_DEATH(static_cast<void>(std::span(both).first(1)[1]), "Assertion");
     }
+}
+
+// Clang 14 needs a flag for this: see meson.build.
+TEST(Check, TheStandardLibraryKnowsRunTimeFromCompileTime) {
+    constexpr auto is_compile_time = [] {
+        if (std::is_constant_evaluated()) {
+            return 1;
+        }
+        return 0;
+    };
+    static_assert(is_compile_time() == 1);
+    EXPECT_EQ(is_compile_time(), 0);
 }
 
 }  // namespace
