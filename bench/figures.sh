@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Takes the figures of docs/reference/PERFORMANCE.md and the README. Each part is stored in bench/report.json as soon as
-# it is done, and the pages are regenerated at the end. It needs root, `./run deps bench` and `./run build`. Run nothing
+# it is done, and the pages are regenerated at the end. It needs root, and all that bench/products.sh needs. Run nothing
 # else meanwhile, because every other process shows in the tails.
 #
 #   bench/figures.sh [PART…]              without a part: all, the README's first

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures Bowline beside Aeron's C and Java clients, JGroups, iceoryx2, and its own Rust and Java interfaces. Maven and
-# Cargo fetch the products, and this builds all adapters in BUILD/bench/products. It needs `./run deps bench` and
-# `./run build`.
+# Cargo fetch the products, and this builds all adapters in BUILD/bench/products. It needs JDK 25, Maven 3.10,
+# `./run deps bench` and `./run build`.
 #
 #   bench/products.sh [OPTIONS OF bowline bench]    without --only: the cold start, the comparison, goodput and traffic
 #   bench/products.sh --prepare                     only builds

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Bowline's journal beside Chronicle Queue and Aeron Archive, with the same sync policy on each side.
 
-It needs `./run deps bench` and a release build. Maven fetches the two libraries. The contestants take turns, and the
+It needs JDK 25 and a release build. Maven 3.10 fetches the two libraries. The contestants take turns, and the
 result is a Markdown table of the medians, with the least and the largest.
 """
 

@@ -39,6 +39,8 @@ def make_initramfs(work, bowline, case, cards, modules):
     needed = re.findall(r"(/\S+) \(0x", output("ldd", *programs, *tools, *drivers))
     for library in [*drivers, *map(pathlib.Path, needed)]:
         add_library(root, library)
+    (root / "etc").mkdir(exist_ok=True)
+    shutil.copy("/etc/ld.so.cache", root / "etc")  # a compiler's own libraries may be outside the loader's folders
     for program, name in zip(programs, ("bowline", "bowline-bench")):
         output("strip", "--strip-debug", "-o", root / "bin" / name, program)
     for tool in (*tools, busybox()):

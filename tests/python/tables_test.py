@@ -1,4 +1,4 @@
-"""A period of a journal as a table. Debian has no pyarrow, so the class Arrow runs only in the stage `pythons`."""
+"""A period of a journal as a table. Debian has no pyarrow, so the class Arrow runs only through on_version.sh."""
 
 import contextlib
 import datetime

@@ -7,6 +7,8 @@ source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_command meson ninja
 (($# == 0)) || [[ $1 == --parse ]] || fail "usage: plain_build.sh [--parse [REGEX]]"
 unset CC CXX MALLOC_PERTURB_
+# The system's own compiler, since the other stages may have a later one.
+[[ ! -x /usr/bin/g++ ]] || PATH=/usr/bin:$PATH
 
 meson setup "$work/b" "$source_root" >"$work/setup.err" 2>&1 || fail "meson setup fails"
 cd "$work/b"

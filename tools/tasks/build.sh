@@ -8,7 +8,7 @@ compiler_launcher=$PWD/tools/tasks/compiler.sh
 job_counter=$PWD/tools/tasks/jobs.sh
 
 # The tests start Python thousands of times. Debian's own starts several times faster than a version manager's, and has
-# the packages that ./run installs. So the folders with another one go last, and the other tools stay the user's.
+# the packages that ./run installs. So the folders with another one go last. The others keep their order.
 prefer_debians_python() {
     local folders folder first='' last=''
     [[ $(deps_system) == debian-1? ]] || return 0

@@ -174,7 +174,7 @@ upstream_names() {
 
 # toolchains_missing ENTRY…: prints on one line those that are missing or too old.
 toolchains_missing() {
-    local names
+    local names PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
     names=$(printf '%s\n' "$@" | upstream_missing | upstream_names)
     printf '%s\n' "${names//$'\n'/, }"
 }

@@ -113,6 +113,7 @@ clean_up() {
     give_back build build-{test,asan,asan-full,tsan,small,arm64{,-root,-small},results,situations} python/bowline/__pycache__
 }
 
+prefer_debians_python # as the stages do, so that the same toolchains are found
 read_arguments "$@"
 trap clean_up EXIT
 trap 'exit 129' HUP

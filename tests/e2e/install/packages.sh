@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes Debian packages from the existing build with the stock tools, installs them and their dependencies in a
-# container, and runs two nodes as the systemd service bowline@NAME.
+# container, and runs two nodes as the systemd service bowline@NAME. The build's compiler need not be Debian's, so these
+# packages may work only on this machine.
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/machine.sh"
 need_bowline
