@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Loads the JNI layer from the jar. The system's loader finds the libraries for which LibraryPath has no file. */
+@SuppressWarnings("restricted")  // System.load
 final class Loader {
     private static final String OTHER_FOLDER =
         ". Start java with -Dbowline.tmpdir=DIRECTORY, and name one that is writable and allows programs";
