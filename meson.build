@@ -6,9 +6,10 @@ project('bowline', 'c', 'cpp',
 
 cpp = meson.get_compiler('cpp')
 
-# Debian 12's meson has no option for these standards, and its compilers know some only by their draft names.
-add_project_arguments(cpp.first_supported_argument('-std=c++23', '-std=c++2b'), language: 'cpp')
-add_project_arguments(meson.get_compiler('c').first_supported_argument('-std=c23', '-std=c2x'), language: 'c')
+# Debian 12's meson has no option for these standards, and its compilers know some only by their draft names. With a
+# single dash, meson would warn about the flag.
+add_project_arguments(cpp.first_supported_argument('--std=c++23', '--std=c++2b'), language: 'cpp')
+add_project_arguments(meson.get_compiler('c').first_supported_argument('--std=c23', '--std=c2x'), language: 'c')
 if cpp.get_id() == 'clang' and cpp.version().version_compare('<16')
   # It takes the wrong branch of the `if consteval` in libstdc++, so std::is_constant_evaluated() is true at run time.
   add_project_arguments('-U__cpp_if_consteval', language: 'cpp')

@@ -62,7 +62,7 @@ for word in "$@"; do
         -Og) flags+=(-Og -DBOWLINE_COLD) arguments+=(-DBOWLINE_COLD) ;;
         -march=*) architecture=$word ;; # the last one counts
         -DBOWLINE_*=*) ;;               # of one target; those without a value are the build's switches
-        -DBOWLINE_* | --target=* | --sysroot=* | --gcc-toolchain=* | -std=* | -stdlib=* | -O* | -f* | -m* | -g* | -pthread | -Wpedantic | -[DU]_* | -DNDEBUG) flags+=("$word") ;;
+        -DBOWLINE_* | --target=* | --sysroot=* | --gcc-toolchain=* | -std=* | --std=* | -stdlib=* | -O* | -f* | -m* | -g* | -pthread | -Wpedantic | -[DU]_* | -DNDEBUG) flags+=("$word") ;;
         -W*) warnings+=("$word") ;;
     esac
     arguments+=("$word")

@@ -71,7 +71,7 @@ def built_units(folder: Path, graph: SourceGraph) -> list[Unit]:
     for entry in json.loads((folder / "compile_commands.json").read_text()):
         file = from_root(entry["file"])
         sources = list(map(from_root, INCLUDE.findall(file.read_text()))) if "-unity" in file.name else [file]
-        words = [DRAFT_NAMES.get(word, word) for word in shlex.split(entry["command"])]
+        words = [DRAFT_NAMES.get(word, word) for word in shlex.split(entry["command"].replace(" --std=", " -std="))]
         first_flag = next(i for i, word in enumerate(words) if word.startswith("-"))
         if ours := [source for source in sources if source in graph.text]:
             units[file] = Unit(file, ours, words[first_flag:words.index("-MD")])
