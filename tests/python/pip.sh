@@ -38,7 +38,8 @@ step "it needs only the system's C and C++ libraries"
 carried=$(echo "$work"/from-file/lib/*/site-packages/bowline/lib)
 ldd "$carried/libbowline.so.1" >needed
 grep -q "libcurl-.* => $carried/" needed || fail "it has no libcurl of its own: $(cat needed)"
-lacks needed -vE "=> $carried/|linux-vdso|ld-linux|lib(c|m|resolv|gcc_s|stdc\+\+|z)\.so" || fail "it needs the libraries above"
+lacks needed -vE "=> $carried/|linux-vdso|ld-linux|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|z)\.so" ||
+    fail "it needs the libraries above"
 
 step "two nodes find each other through etcd, with TLS"
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=etcd -addext subjectAltName=IP:127.0.0.1 -keyout etcd.key \
