@@ -13,6 +13,7 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.logbuffer.FragmentHandler;
 import org.agrona.concurrent.BusySpinIdleStrategy;
+import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SleepingMillisIdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.CountersReader;
@@ -31,7 +32,7 @@ final class AeronStore implements Sample.Store {
     AeronStore(String folder, boolean syncs) {
         this.syncs = syncs;
         final String shared = "/dev/shm/" + new File(folder).getName();
-        ArchivingMediaDriver.launch(
+        final ArchivingMediaDriver driver = ArchivingMediaDriver.launch(
             new MediaDriver.Context()
                 .aeronDirectoryName(shared)
                 .threadingMode(ThreadingMode.INVOKER)
@@ -43,10 +44,16 @@ final class AeronStore implements Sample.Store {
                 .archiveClientContext(new AeronArchive.Context().controlResponseChannel("aeron:ipc"))
                 .replicationChannel("aeron:udp?endpoint=127.0.0.1:0")
                 .recordingEventsEnabled(false)
-                .threadingMode(ArchiveThreadingMode.SHARED)
+                .threadingMode(ArchiveThreadingMode.INVOKER)
                 .idleStrategySupplier(() -> syncs ? BusySpinIdleStrategy.INSTANCE : new SleepingMillisIdleStrategy(10))
                 .fileSyncLevel(syncs ? 1 : 0)
                 .catalogFileSyncLevel(syncs ? 1 : 0));
+        new Thread(() -> {
+            final IdleStrategy idle = driver.archive().context().idleStrategy();
+            while (true) {
+                idle.idle(driver.archive().invoker().invoke());  // which also invokes the driver
+            }
+        }, "archive").start();
         archive = AeronArchive.connect(new AeronArchive.Context()
             .aeron(Aeron.connect(new Aeron.Context().aeronDirectoryName(shared).preTouchMappedMemory(true)))
             .controlRequestChannel("aeron:ipc")

@@ -22,7 +22,7 @@ OPENED = ("java.base/java.lang", "java.base/java.lang.reflect", "java.base/java.
           "java.base/sun.nio.ch", "jdk.unsupported/sun.misc")
 JVM = ["java", "-XX:+UseSerialGC", "-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch", "-XX:-UsePerfData",
        "-Dagrona.disable.bounds.checks=true", "-Dchronicle.analytics.disable=true", "-Djvm.resource.tracing=false",
-       *(f"--add-opens={package}=ALL-UNNAMED" for package in OPENED)]
+       "--enable-native-access=ALL-UNNAMED", *(f"--add-opens={package}=ALL-UNNAMED" for package in OPENED)]
 PUBLISHED = {("sync", "p50"): "from a send until it is synced, p50",
              ("round-trip", "p50"): "stored round trip without syncs, p50",
              ("round-trip", "p99"): "stored round trip without syncs, p99"}
