@@ -354,6 +354,15 @@ class Losses(Everyday):
         self.out("topics", "--subscribers", "--interval", "1ms", "--timeout", "1s", status=1,
                  says="cannot reach 'slow': .* may be a subscriber that is stopped")
 
+    def test_the_list_waits_for_a_member_that_answers_after_the_others(self):
+        self.serve("early", "x", "--name", "quick", stdin=b"")
+        slow = self.serve("late", "x", "--name", "slow", stdin=b"")
+        slow.send_signal(signal.SIGSTOP)
+        lister = self.start("topics", "--interval", "1ms", "--timeout", "60s")
+        self.assertRaises(subprocess.TimeoutExpired, lister.wait, 1)
+        slow.send_signal(signal.SIGCONT)
+        self.assertRegex(self.ends(lister)[0].decode(), r"early .*\nlate ")
+
     def test_a_tool_that_leaves_raises_no_alert_unless_it_is_killed(self):
         (self.folder / "desk.toml").write_text('device = "udp"\n' + "".join(
             f'[[node]]\nname = "{name}"\naddress = "127.0.0.1:{free_port()}"\ncontrol_socket = "./{name}.sock"\n'
