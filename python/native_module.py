@@ -1,4 +1,4 @@
-"""How pip builds the extension module. meson.build says the same for the tree's own builds."""
+"""How pip builds the extension module. Unlike meson.build, it asks only for C++20, so that older compilers work."""
 
 import os
 import pathlib
