@@ -277,7 +277,8 @@ void ReplicaLog::change(Epochs steps) {
     if (first <= shown_.last() || (leaves_gap && summary_.number() > shown_.last())) {
         shown_.close();
     }
-    truncations_ += first < next() ? 1U : 0U;
+    changes_.truncations += first < next() ? 1U : 0U;
+    changes_.gaps += leaves_gap ? 1U : 0U;
     change_ = std::make_unique<Change>(Change{.steps = std::move(steps)});
     if (const std::uint64_t aside_for = std::exchange(aside_for_, 0); aside_for != 0 && first < next()) {
         change_->aside_for = aside_for;

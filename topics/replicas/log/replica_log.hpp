@@ -73,7 +73,9 @@ public:
     [[nodiscard]] CommitPoint commit_point() const;
     [[nodiscard]] const ReplicaFiles& files() const { return files_; }
     /// How often a change has removed messages.
-    [[nodiscard]] std::uint64_t truncations() const { return truncations_; }
+    [[nodiscard]] std::uint64_t truncations() const { return changes_.truncations; }
+    /// How often a change has left a gap.
+    [[nodiscard]] std::uint64_t gaps() const { return changes_.gaps; }
     /// Names the topic in events.
     [[nodiscard]] topics::Label label() const { return label_; }
 
@@ -120,6 +122,10 @@ private:
         std::atomic<bool> has_failed{false};
         std::string failure;  ///< once that is set
     };
+    struct ChangeCounts {
+        std::uint64_t truncations = 0;
+        std::uint64_t gaps = 0;
+    };
 
     void post(Change change);
     void continue_change();
@@ -145,7 +151,7 @@ private:
     std::uint64_t whole_from_;  ///< apart from retention in the present stage
     std::unique_ptr<Change> change_;
     const std::shared_ptr<Jobs> jobs_ = std::make_shared<Jobs>();
-    std::uint64_t truncations_ = 0;
+    ChangeCounts changes_;
     std::string failure_;
     bool lacks_memory_ = false;
     bool must_store_summary_ = false;  ///< with the next change, and not before

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/mutant.hpp"
 #include "topics/replicas/words.hpp"
 
 namespace bowline::topics::replicas {
@@ -65,6 +66,14 @@ std::optional<std::uint64_t> SnapshotExchange::newest_of(const Other& other) con
                               ? !other.status->has(Status::kUsesSnapshots)
                               : !self_.node().outbox.knows_order_flow(*other.peer);
     return has_none ? std::optional<std::uint64_t>(0) : std::nullopt;
+}
+
+bool SnapshotExchange::owes_list(const Other& other) const {
+    const auto holder = holders_.find(*other.peer);
+    if (holder == holders_.end()) {
+        return !newest_of(other);
+    }
+    return holder->second.gaps != self_.log().gaps() && !protocol::mutated("r44_trusts_old_list");
 }
 
 bool SnapshotExchange::may_get(const std::function<bool(SnapshotId)>& is_wanted) const {
@@ -199,7 +208,9 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotListFrame& frame) 
     if (!frame.is_valid()) {
         return false;
     }
-    holders_[peer].kept = {frame.newer, frame.older};
+    Holder& holder = holders_[peer];
+    holder.kept = {frame.newer, frame.older};
+    holder.gaps = self_.log().gaps();
     return true;
 }
 

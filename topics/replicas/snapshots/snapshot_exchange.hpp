@@ -39,6 +39,9 @@ public:
     [[nodiscard]] bool has_heard_all() const;
     /// The number of that replica's newest; 0 if it has none, and nothing if it has not told.
     [[nodiscard]] std::optional<std::uint64_t> newest_of(const Other& other) const;
+    /// Whether that replica has not told what it has since the last gap in this replica's log. An earlier list may lack
+    /// the snapshot that let retention remove those messages.
+    [[nodiscard]] bool owes_list(const Other& other) const;
     /// Whether a replica that can be asked has a wanted one that is not known to be damaged.
     [[nodiscard]] bool may_get(const std::function<bool(SnapshotId)>& is_wanted) const;
     /// The newest that is wanted. Its number is 0 if there is none.
@@ -82,6 +85,7 @@ private:
     /// What another replica has told and asked.
     struct Holder {
         std::array<SnapshotId, kSnapshotsKept> kept = {};
+        std::uint64_t gaps = 0;  ///< ReplicaLog::gaps() when it told that
         std::map<SnapshotId, Distrust> distrusted = {};
         SnapshotId requested = {};
         Time requested_at = {};

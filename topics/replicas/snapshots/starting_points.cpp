@@ -37,7 +37,7 @@ bool StartingPoints::is_awaited() const {
         return false;
     }
     const Other* const leader = set_.heard_leader();
-    return !store_.is_listed() || (leader != nullptr && !exchange_.newest_of(*leader)) ||
+    return !store_.is_listed() || (leader != nullptr && exchange_.owes_list(*leader)) ||
            exchange_.may_get([this](SnapshotId id) { return is_within_reach(id) && is_continued(id); });
 }
 
