@@ -92,7 +92,7 @@ bool Replica::on_status(Time now, PeerIndex peer, const ReplicaStatusFrame& fram
     }
     if (set_.on_status(now, *other.peer, status, frame.commit_point)) [[unlikely]] {
         repair_.try_again();
-        snapshots_.on_new_partner();
+        snapshots_.on_new_partner(*other.peer);
     }
     keeper_.on_status(status);
     const bool is_current = status.epoch >= epoch() || (!leads() && protocol::mutated("r36_follows_older_epoch"));
@@ -293,9 +293,13 @@ bool Replica::advance(Time polled) {
 
 /// Commits wait for a member, so one that loses its snapshots goes on acknowledging while it fetches another.
 [[gnu::noinline]] bool Replica::awaits_snapshot() const {
-    const bool is_member = keeper_.record() && keeper_.version() >= set_.at(*follower_.leader())->status->version &&
-                           keeper_.record()->is_in_sync(self_.member());
-    return !is_member && snapshots_.starting_points().is_awaited() && !protocol::mutated("r44_joins_without");
+    const Other& leader = *set_.at(*follower_.leader());
+    const bool is_member =
+        keeper_.record() && keeper_.version() >= leader.status->version && keeper_.record()->is_in_sync(self_.member());
+    const StartingPoints& points = snapshots_.starting_points();
+    // While it cannot ask the leader, it cannot know that there is no snapshot to fetch.
+    const bool may_ask = set_.is_partner(leader) || protocol::mutated("r44_joins_unheard");
+    return !is_member && (may_ask ? points.is_awaited() : !points.has_any()) && !protocol::mutated("r44_joins_without");
 }
 
 void Replica::serve_repair() {

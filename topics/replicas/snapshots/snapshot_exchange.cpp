@@ -73,7 +73,15 @@ bool SnapshotExchange::owes_list(const Other& other) const {
     if (holder == holders_.end()) {
         return !newest_of(other);
     }
-    return holder->second.gaps != self_.log().gaps() && !protocol::mutated("r44_trusts_old_list");
+    return (holder->second.is_outdated || holder->second.gaps != self_.log().gaps()) &&
+           !protocol::mutated("r44_trusts_old_list");
+}
+
+void SnapshotExchange::outdate(PeerIndex peer) {
+    if (const auto holder = holders_.find(peer);
+        holder != holders_.end() && !protocol::mutated("r44_list_outlasts_pause")) {
+        holder->second.is_outdated = true;
+    }
 }
 
 bool SnapshotExchange::may_get(const std::function<bool(SnapshotId)>& is_wanted) const {
@@ -211,6 +219,7 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotListFrame& frame) 
     Holder& holder = holders_[peer];
     holder.kept = {frame.newer, frame.older};
     holder.gaps = self_.log().gaps();
+    holder.is_outdated = false;
     return true;
 }
 

@@ -39,8 +39,8 @@ public:
     [[nodiscard]] bool has_heard_all() const;
     /// The number of that replica's newest; 0 if it has none, and nothing if it has not told.
     [[nodiscard]] std::optional<std::uint64_t> newest_of(const Other& other) const;
-    /// Whether that replica has not told what it has since the last gap in this replica's log. An earlier list may lack
-    /// the snapshot that let retention remove those messages.
+    /// Whether that replica has yet to tell what it has, or to tell it again after outdate() or a gap in this replica's
+    /// log. A follower takes a gap only after a round trip, so a list that arrives later was also made later.
     [[nodiscard]] bool owes_list(const Other& other) const;
     /// Whether a replica that can be asked has a wanted one that is not known to be damaged.
     [[nodiscard]] bool may_get(const std::function<bool(SnapshotId)>& is_wanted) const;
@@ -73,6 +73,8 @@ public:
     bool on_frame(PeerIndex peer, const SnapshotListFrame& frame);
     bool on_frame(PeerIndex peer, const SnapshotRequestFrame& frame);
     bool on_frame(PeerIndex peer, const SnapshotPieceFrame& frame);
+    /// That replica's lists have not arrived for a while.
+    void outdate(PeerIndex peer);
     void forget(PeerIndex peer);
     /// Returns whether a file that another replica wants could not be read.
     bool serve();
@@ -86,6 +88,7 @@ private:
     struct Holder {
         std::array<SnapshotId, kSnapshotsKept> kept = {};
         std::uint64_t gaps = 0;  ///< ReplicaLog::gaps() when it told that
+        bool is_outdated = false;
         std::map<SnapshotId, Distrust> distrusted = {};
         SnapshotId requested = {};
         Time requested_at = {};

@@ -53,7 +53,10 @@ public:
         return exchange_.on_frame(peer, frame);
     }
     /// Another replica is heard, which should not have to wait for a heartbeat to get the list.
-    void on_new_partner() { owes_list_ = has_news_ = true; }
+    void on_new_partner(PeerIndex peer) {
+        owes_list_ = has_news_ = true;
+        exchange_.outdate(peer);
+    }
     void forget(PeerIndex peer) { exchange_.forget(peer); }
     /// The node stops, and waits no longer. Tells the program of its snapshots that are not stored yet.
     void give_up();

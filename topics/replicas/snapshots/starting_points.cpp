@@ -37,7 +37,7 @@ bool StartingPoints::is_awaited() const {
         return false;
     }
     const Other* const leader = set_.heard_leader();
-    return !store_.is_listed() || (leader != nullptr && exchange_.owes_list(*leader)) ||
+    return !store_.is_listed() || (leader != nullptr && set_.is_partner(*leader) && exchange_.owes_list(*leader)) ||
            exchange_.may_get([this](SnapshotId id) { return is_within_reach(id) && is_continued(id); });
 }
 
@@ -49,12 +49,12 @@ std::optional<bool> StartingPoints::needs_whole_log(const Other& leader, std::ui
         !leader.status->has(Status::kRetainsSinceSnapshot)) {
         return false;
     }
-    const std::optional<std::uint64_t> leaders = exchange_.newest_of(leader);
-    if (std::max(newest(agreed).number, leaders.value_or(0)) + 1 >= from ||
+    if (std::max(newest(agreed).number, exchange_.newest_of(leader).value_or(0)) + 1 >= from ||
         leader.status->has(Status::kLacksSnapshot) || keeper.lacks_record()) {
         return false;
     }
-    if (!store_.is_listed() || !leaders || !keeper.record() || keeper.record()->epoch != self_.epoch()) {
+    if (!store_.is_listed() || exchange_.owes_list(leader) || !keeper.record() ||
+        keeper.record()->epoch != self_.epoch()) {
         return std::nullopt;
     }
     return !keeper.record()->is_in_sync(self_.member());
