@@ -439,7 +439,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r44_busy_is_silent,         ///< a replica that is copying a snapshot is taken for dead
     r44_removes_newest,         ///< a replica removes a snapshot that no newer one has replaced
     r44_refetches_at_gap,       ///< a follower without a snapshot discards its log again at each gap of the leader's
-    r44_trusts_old_list,        ///< a follower concludes from an outdated list that it can fetch no snapshot
+    r44_trusts_old_list,        ///< a follower concludes from a list older than its gap that it can fetch no snapshot
     r44_list_outlasts_pause,    ///< a list of snapshots still counts after its sender was silent or excluded this replica
     r44_joins_unheard,          ///< a follower without a snapshot acknowledges while it does not hear its leader
     // R45: groups and priorities

@@ -68,13 +68,13 @@ std::optional<std::uint64_t> SnapshotExchange::newest_of(const Other& other) con
     return has_none ? std::optional<std::uint64_t>(0) : std::nullopt;
 }
 
-bool SnapshotExchange::owes_list(const Other& other) const {
+bool SnapshotExchange::awaits_list(const Other& other) const {
     const auto holder = holders_.find(*other.peer);
     if (holder == holders_.end()) {
         return !newest_of(other);
     }
-    return (holder->second.is_outdated || holder->second.gaps != self_.log().gaps()) &&
-           !protocol::mutated("r44_trusts_old_list");
+    return holder->second.is_outdated ||
+           (holder->second.gaps != self_.log().gaps() && !protocol::mutated("r44_trusts_old_list"));
 }
 
 void SnapshotExchange::outdate(PeerIndex peer) {

@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> newest_of(const Other& other) const;
     /// Whether that replica has yet to tell what it has, or to tell it again after outdate() or a gap in this replica's
     /// log. A follower takes a gap only after a round trip, so a list that arrives later was also made later.
-    [[nodiscard]] bool owes_list(const Other& other) const;
+    [[nodiscard]] bool awaits_list(const Other& other) const;
     /// Whether a replica that can be asked has a wanted one that is not known to be damaged.
     [[nodiscard]] bool may_get(const std::function<bool(SnapshotId)>& is_wanted) const;
     /// The newest that is wanted. Its number is 0 if there is none.

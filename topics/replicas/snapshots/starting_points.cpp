@@ -37,7 +37,7 @@ bool StartingPoints::is_awaited() const {
         return false;
     }
     const Other* const leader = set_.heard_leader();
-    return !store_.is_listed() || (leader != nullptr && set_.is_partner(*leader) && exchange_.owes_list(*leader)) ||
+    return !store_.is_listed() || (leader != nullptr && set_.is_partner(*leader) && exchange_.awaits_list(*leader)) ||
            exchange_.may_get([this](SnapshotId id) { return is_within_reach(id) && is_continued(id); });
 }
 
@@ -53,7 +53,7 @@ std::optional<bool> StartingPoints::needs_whole_log(const Other& leader, std::ui
         leader.status->has(Status::kLacksSnapshot) || keeper.lacks_record()) {
         return false;
     }
-    if (!store_.is_listed() || exchange_.owes_list(leader) || !keeper.record() ||
+    if (!store_.is_listed() || exchange_.awaits_list(leader) || !keeper.record() ||
         keeper.record()->epoch != self_.epoch()) {
         return std::nullopt;
     }
