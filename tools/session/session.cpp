@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "bowline/topic_list.hpp"
 #include "tools/process/cpu.hpp"
 #include "tools/session/node_kind.hpp"
 #include "tools/support/text.hpp"
@@ -133,6 +134,11 @@ Result<void> require_peer(const Config& config, const std::string& name) {
                                            has_only_a_name(config) ? "" : "=ADDRESS")
                              : "configured peers: " + list;
     return usage_error(std::move(message));
+}
+
+bool lists_node_down(const Engine& engine) {
+    const Result<std::vector<ListedNode>> nodes = topic_list(engine);
+    return nodes && std::ranges::count(*nodes, ListedNode::State::down, &ListedNode::state) != 0;
 }
 
 std::string own_address_text(const Config& config) {

@@ -66,6 +66,10 @@ Error absent_error(Session& session, Peer peer, Duration waited);
 /// Error for a peer that stays silent too long mid-run.
 Error silent_error(Peer peer, Duration waited);
 
+/// Whether the list of topics has a node that is down. Such a node need not be a peer: a member of a host group becomes
+/// one only when it answers.
+bool lists_node_down(const Engine& engine);
+
 /// Where the node is, for a person.
 std::string own_address_text(const Config& config);
 

@@ -22,11 +22,6 @@ namespace {
 constexpr std::chrono::milliseconds kRangeMeetingTime(250);
 constexpr std::chrono::seconds kRangePeersTime(3);
 
-bool has_list_in_state(const Engine& engine, ListedNode::State state) {
-    const Result<std::vector<ListedNode>> nodes = topic_list(engine);
-    return nodes && std::ranges::count(*nodes, state, &ListedNode::state) != 0;
-}
-
 }  // namespace
 
 SubRange::Log& SubRange::log_of(std::string_view publisher, std::string_view topic) {
@@ -73,9 +68,7 @@ Result<void> SubRange::await_list() {
     IgnoringHandler ignore;
     Result<void> well = request_list();
     well = well ? poll_until(ignore, kRangeMeetingTime, [] { return false; }) : well;
-    const auto are_all_up = [this] {
-        return !engine_.peers().empty() && !has_list_in_state(engine_, ListedNode::State::down);
-    };
+    const auto are_all_up = [this] { return !engine_.peers().empty() && !lists_node_down(engine_); };
     const auto patience =
         std::min<std::chrono::nanoseconds>(kRangePeersTime, std::chrono::nanoseconds(options_.wait.ns()));
     well = well ? poll_until(ignore, patience, are_all_up) : well;

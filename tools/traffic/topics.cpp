@@ -38,7 +38,9 @@ public:
 
     /// Takes the first list, and waits for the peers that are still to come up.
     Result<void> begin() {
-        return ask([this] { return are_all_up() && is_topic_list_complete(session_.engine) && !lists_one_down(); });
+        return ask([this] {
+            return are_all_up() && is_topic_list_complete(session_.engine) && !lists_node_down(session_.engine);
+        });
     }
     /// Takes the next list when it is due.
     Result<void> advance() {
@@ -82,13 +84,6 @@ private:
     [[nodiscard]] bool are_all_up() const {
         const std::vector<Peer> peers = session_.engine.peers();
         return !peers.empty() && std::ranges::all_of(peers, [](const Peer& peer) { return peer.status().up; });
-    }
-
-    /// The list also has the members of a host group that have not answered yet, and so are not peers.
-    [[nodiscard]] bool lists_one_down() const {
-        const Result<std::vector<ListedNode>> list = topic_list(session_.engine);
-        return list &&
-               std::ranges::any_of(*list, [](const ListedNode& node) { return node.state == ListedNode::State::down; });
     }
 
     Result<void> read(std::vector<ListedNode>& nodes) const {
