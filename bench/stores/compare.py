@@ -20,7 +20,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 OPENED = ("java.base/java.lang", "java.base/java.lang.reflect", "java.base/java.io", "java.base/java.nio",
           "java.base/java.util", "java.base/java.util.zip", "java.base/jdk.internal.misc", "java.base/jdk.internal.ref",
           "java.base/sun.nio.ch", "jdk.unsupported/sun.misc")
-JVM = ["java", "-XX:+UseSerialGC", "-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch", "-XX:-UsePerfData",
+JDK = os.path.join(os.environ["JAVA_HOME"], "bin", "") if os.environ.get("JAVA_HOME") else ""  # as Maven chooses it
+JVM = [f"{JDK}java", "-XX:+UseSerialGC", "-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch", "-XX:-UsePerfData",
        "-Dagrona.disable.bounds.checks=true", "-Dchronicle.analytics.disable=true", "-Djvm.resource.tracing=false",
        "--enable-native-access=ALL-UNNAMED", *(f"--add-opens={package}=ALL-UNNAMED" for package in OPENED)]
 PUBLISHED = {("sync", "p50"): "from a send until it is synced, p50",
@@ -38,7 +39,7 @@ def output_of(command: list[str]) -> str:
 
 def compile_adapters(folder: pathlib.Path) -> str:
     """Returns the class path."""
-    if not (shutil.which("mvn") and shutil.which("javac")):
+    if not (shutil.which("mvn") and shutil.which(f"{JDK}javac")):
         sys.exit("this needs Maven 3.10 and JDK 25, or later ones")
     folder.mkdir(exist_ok=True)
     listed, made = folder / "class-path", folder / "Sample.class"
@@ -46,7 +47,7 @@ def compile_adapters(folder: pathlib.Path) -> str:
     if not made.exists() or any(path.stat().st_mtime > made.stat().st_mtime for path in [*sources, HERE / "pom.xml"]):
         output_of(["mvn", "-B", "-q", "-f", str(HERE / "pom.xml"), "dependency:build-classpath",
                    f"-Dmdep.outputFile={listed}"])
-        output_of(["javac", "-proc:none", "-cp", listed.read_text(), "-d", str(folder), *map(str, sources)])
+        output_of([f"{JDK}javac", "-proc:none", "-cp", listed.read_text(), "-d", str(folder), *map(str, sources)])
     return f"{folder}:{listed.read_text()}"
 
 
