@@ -484,6 +484,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r49_options_freed,       ///< a freed feed goes on with the options of the subscription that has inherited it
     r49_removal_is_final,    ///< a position is dropped after any farewell, although the publisher may return
     r49_first_end_is_final,  ///< a position is dropped after the first end, although the topic is still offered
+    r49_untold_is_final,     ///< a position is dropped before the application has been told what it has missed there
     r49_offer_outlives_feed,  ///< a stopped publisher's offer is taken again after its feed has been freed
     r49_farewell_owes_no_close,  ///< a publisher that has said farewell hears of no cancel once its slot is freed
     // R50: frames that cannot leave

@@ -38,8 +38,11 @@ Bookmark::Bookmark(const Feed& feed, std::pmr::memory_resource* memory)
         epochs_ = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(memory), memory);
         *epochs_ = feed.epochs;
     }
-    is_final_ =
-        feed.end.is_final() && position_.epoch() == feed.epoch() && !position_.was_journaled() && epochs_ == nullptr;
+    // Only from the position can the application still be told what it has missed (R56).
+    const bool is_owed_report =
+        position_.tail() == Tail::open && !is_denied_ && !protocol::mutated("r49_untold_is_final");
+    is_final_ = feed.end.is_final() && !is_owed_report && position_.epoch() == feed.epoch() &&
+                !position_.was_journaled() && epochs_ == nullptr;
 }
 
 void Bookmark::on_stored(std::uint64_t epoch, std::uint64_t next) {
