@@ -143,6 +143,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     log_rubbish_stays,       ///< a log with a destroyed record word is kept
     log_withdrawn_leaves,    ///< a withdrawn message is published with its record
     log_withdrawn_asks_no_ack,  ///< a stream that waits at a withdrawn message does not ask the reader for an ack
+    log_closed_asks_no_ack,     ///< nor does one that waits there only for a closed window
     log_withdrawn_awaits_look,  ///< a withdrawn message that may be passed holds its stream until the next timed look
     log_wish_unanswered,     ///< a reader sends no ack when it has made the room that the writer has wished for
     log_late_wish_waits,     ///< a writer whose wish comes after the reader has finished waits for its timed look

@@ -75,15 +75,9 @@ bool has_known_log_room(const dataplane::Peer& peer) {
            peer.log->out.fits(window.at(window.nxt()).payload_bytes);
 }
 
-/// A stream passes a withdrawn message only while the reader's window is open. If nothing is queued or unacknowledged,
-/// its turn does not wish for room. So an earlier wish must still stand, for a position that the writer has not yet
-/// seen the reader reach.
+/// A stream passes a withdrawn message only while the reader's window is open.
 bool awaits_window_at_withdrawn(const Node& node, const dataplane::Peer& peer) {
-    const dataplane::LogChannel& log = *peer.log;
-    const std::uint32_t wished = log.our_wish->load() + 1;
-    const protocol::SendWindow& window = peer.send.window();
-    return is_at_withdrawn(node, peer) && window.size() == 0 && !window.una().before(peer.send.limit()) &&
-           log.out.holds(wished) && wished != log.out.tail();
+    return is_at_withdrawn(node, peer) && !peer.send.window().una().before(peer.send.limit());
 }
 
 bool has_sound_logs(const Node& node, const dataplane::Peer& peer) {
@@ -101,8 +95,9 @@ bool message_waits(const Node& sender, const Node& receiver) {
     if (!has_stopped_writing(sender, peer)) {
         return false;
     }
-    const bool awaits_room = peer.log->is_full && (!has_known_log_room(peer) || waits_for_ack(sender, peer));
-    return !(awaits_room || awaits_window_at_withdrawn(sender, peer)) || waits_for_finished_reader(sender, receiver);
+    const bool has_reason =
+        !has_known_log_room(peer) || waits_for_ack(sender, peer) || awaits_window_at_withdrawn(sender, peer);
+    return !(peer.log->is_full && has_reason) || waits_for_finished_reader(sender, receiver);
 }
 
 // — multicast —

@@ -299,11 +299,13 @@ private:
         }
     }
 
-    /// The stream passes a withdrawn message once all before it is acknowledged. A log's reader sends an ack only if it
-    /// is asked for one before it has finished, so the cursor is read first.
+    /// The stream passes a withdrawn message once all before it is acknowledged, and the reader's window is open. A
+    /// log's reader sends an ack only if it is asked for one before it has finished, so the cursor is read first.
     [[gnu::noinline]] void await_reader_at_withdrawn(protocol::Time now, Peer& peer) {
         log_sender_.take_cursor(now, peer);
-        if (undelivered_.waits_at_withdrawn(peer) && peer.send.window().unacked_pkts() != 0 &&
+        const protocol::SendWindow& window = peer.send.window();
+        const bool is_closed = !window.una().before(peer.send.limit()) && !protocol::mutated("log_closed_asks_no_ack");
+        if (undelivered_.waits_at_withdrawn(peer) && (window.unacked_pkts() != 0 || is_closed) &&
             !protocol::mutated("log_withdrawn_asks_no_ack")) {
             log_sender_.wish_for_room(now, peer);
         } else {
