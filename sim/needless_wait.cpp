@@ -164,7 +164,10 @@ const char* find_needless_wait(const Node& sender, const Node& receiver) {
         stream_waits(*stream, stream->first_waiting != nullptr, stream->open.has_frames())) {
         return "a topic's message";
     }
-    if (scheduler.multicast_endpoint() != nullptr && channel_waits(*scheduler.multicast_endpoint(), peer)) {
+    // During a stop, the log of a synced topic can grow after the last flush of a step.
+    const bool awaits_next_turn = sender.topics()->is_stopping() && sender.topics()->has_multicast_news();
+    if (scheduler.multicast_endpoint() != nullptr && !awaits_next_turn &&
+        channel_waits(*scheduler.multicast_endpoint(), peer)) {
         return "a multicast message";
     }
     if (scheduler.multicast_endpoint() != nullptr && repair_waits(*scheduler.multicast_endpoint(), peer)) {

@@ -120,6 +120,7 @@ public:
     void show_what_is_exposed();
 
     void begin_stop();
+    [[nodiscard]] bool is_stopping() const { return is_stopping_; }
     void give_up_submissions();
     /// The last step of a stop.
     void close_journal();
@@ -127,6 +128,10 @@ public:
     [[nodiscard]] bool has_died() const { return journal_ && journal_->has_died(); }
     /// When the next turn is due, unless something arrives.
     [[nodiscard]] Time deadline(Time local, bool polls);
+    /// Whether a channel's log has grown since the last turn. deadline() then asks for another at once.
+    [[nodiscard]] bool has_multicast_news() const {
+        return shared_state_.ready.has_any(dataplane::topics::ReadyTopics::Reader::multicast);
+    }
     /// As of the last deadline(), or since.
     [[nodiscard]] bool is_busy() const;
 
