@@ -30,7 +30,7 @@ public:
     [[nodiscard]] Stage stage() const { return stage_; }
     /// The application has been told so.
     [[nodiscard]] bool is_denied() const { return is_denied_; }
-    /// No publisher can offer that epoch again.
+    /// No publisher can offer that epoch again, and the application was owed no report when the feed was freed.
     [[nodiscard]] bool is_final() const { return is_final_; }
     /// Whether the application has had all initial values of the key set with keys_version().
     [[nodiscard]] bool has_all_values() const { return has_all_values_; }
