@@ -23,7 +23,7 @@ carried=$(echo "$work"/venv/lib/*/site-packages/bowline/lib)
 step "it needs only the system's C and C++ libraries"
 ldd "$carried/libbowline.so.1" "$carried/../_native.abi3.so" | grep -v ':$' >"$work/needed"
 grep -q "libcrypto-.* => $carried/" "$work/needed" || fail "it has no libcrypto of its own: $(cat "$work/needed")"
-if grep -vE "=> $carried/|linux-vdso|ld-linux|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|z)\.so" "$work/needed"; then
+if grep -vE "=> $carried/|linux-vdso|ld-linux|lib(c|m|dl|gcc_s|stdc\+\+|z)\.so" "$work/needed"; then
     fail "it needs the libraries above"
 fi
 
