@@ -148,6 +148,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     log_wish_unanswered,     ///< a reader sends no ack when it has made the room that the writer has wished for
     log_late_wish_waits,     ///< a writer whose wish comes after the reader has finished waits for its timed look
     log_wish_answered_once,  ///< a wish whose answer has ended with a connection gets no other
+    log_zero_cursor_ignored,  ///< a cursor whose position and limit have both wrapped to 0 counts as not yet written
     log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
     log_leftovers_count,     ///< what a stop throws away moves the cursor
     // R15: each number of a topic once, or a gap

@@ -351,8 +351,7 @@ public:
         if (cursor.conn_id - 1 < log.out_conn_id && cursor.handled <= send.acknowledged_message()) {
             send.on_handled(cursor.handled);
         }
-        // A cursor without a limit has not been written yet.
-        if (!log.out.holds(cursor.consumed) || (cursor.consumed == 0 && cursor.limit == 0)) {
+        if (!log.out.holds(cursor.consumed) || may_be_unwritten(log, cursor)) {
             return true;
         }
         if (send.window().unacked_pkts() == 0 || protocol::mutated("log_reclaims_refused")) {
@@ -379,6 +378,12 @@ private:
             log.look_at = is_passed ? protocol::Time() : earlier(log.look_at, now + kBusyLook);
             core_.timers.bring_forward(peer.index, std::max(log.look_at, now));
         }
+    }
+
+    /// A cursor is all zero until the reader first moves it. Later it can have that value because both numbers wrap.
+    [[nodiscard]] static bool may_be_unwritten(const LogChannel& log, const LogCursor::View& cursor) {
+        return cursor.consumed == 0 && cursor.limit == 0 &&
+               (log.out.tail() == kFirstLogPosition || protocol::mutated("log_zero_cursor_ignored"));
     }
 
     /// Whether the reader has admitted none of the unacknowledged packets, going by its cursor.
