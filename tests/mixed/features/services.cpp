@@ -140,7 +140,7 @@ ServiceInput& ServicesFeature::add_input(OrderTopic& orders) {
         orders.add_flows_to(added.readings.try_emplace(instance, orders.log, instance).first->second);
     }
     for (SubmitterLedger& gateway : orders.gateways) {
-        gateway.add_flow_to(reading);
+        gateway.add_flow_to(reading, instances);
     }
     return added;
 }

@@ -46,6 +46,16 @@ bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
            });
 }
 
+/// Whether the fault is a cut between the leaders of a service's input and results, and no other node has an instance.
+bool splits_service(const ReplicatedRoute& route, const Fault& fault) {
+    const auto leader_of = [&](const std::string& topic) {
+        return route.set->leader_at(topic, std::min(fault.end, route.set->run.now()));
+    };
+    const std::string partner = cut_partner(fault, leader_of(route.topics.front()));
+    return !route.set->is_group && !partner.empty() && partner == leader_of(route.topics.back()) &&
+           std::ranges::none_of(route.instances, [&](const std::string& it) { return cut_partner(fault, it).empty(); });
+}
+
 }  // namespace
 
 Path ReplicatedRoute::path(std::function<bool()> is_told) const {
@@ -80,7 +90,8 @@ bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
             return true;
         }
     }
-    if ((fault.node == submitter || fault.node == reader) && prevents_meeting(*set, fault)) {
+    if (splits_service(*this, fault) ||
+        ((fault.node == submitter || fault.node == reader) && prevents_meeting(*set, fault))) {
         return true;
     }
     // A leader hands over for no reader, and for a gateway only if no other reaches it.

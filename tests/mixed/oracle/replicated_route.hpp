@@ -15,6 +15,7 @@ struct ReplicatedRoute {
     std::string submitter = {};
     std::string reader = {};  ///< empty if the submitter waits for its own commits
     bool is_only_gateway = false;
+    std::vector<std::string> instances = {};  ///< of the service between the two topics
 
     [[nodiscard]] const std::string& end() const { return reader.empty() ? submitter : reader; }
     /// `is_told` says whether the receiving end has had `leader_down`, and no `leader_up` since.

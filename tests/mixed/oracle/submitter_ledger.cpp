@@ -11,9 +11,10 @@ SubmitterLedger::SubmitterLedger(ReplicatedLog& its_log, const std::string& node
       dropped_(log.feature.run.counter("replicas: orders that were dropped")),
       inherited_(log.feature.run.counter("replicas: orders whose outcome the next process learned")) {}
 
-Flow& SubmitterLedger::add_flow_to(ReplicatedReading& reading) {
+Flow& SubmitterLedger::add_flow_to(ReplicatedReading& reading, const std::vector<std::string>& instances) {
     ReplicatedRoute longer = route;
     longer.reader = reading.reader;
+    longer.instances = instances;
     if (&reading.log != &log) {
         longer.topics.push_back(reading.log.topic);
     }

@@ -17,8 +17,9 @@ class SubmitterLedger {
 public:
     SubmitterLedger(ReplicatedLog& its_log, const std::string& node, bool is_only_gateway);
 
-    /// Has rules 2 and 3 checked from here to a reader of the orders or of their results.
-    Flow& add_flow_to(ReplicatedReading& reading);
+    /// Has rules 2 and 3 checked from here to a reader of the orders or of their results. `instances` are the
+    /// nodes of the service that sends those.
+    Flow& add_flow_to(ReplicatedReading& reading, const std::vector<std::string>& instances = {});
 
     /// Returns whether the order was accepted. Ids must rise.
     bool on_send(std::uint64_t id, SendResult result);
