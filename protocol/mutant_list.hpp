@@ -356,7 +356,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r32_ends_before_values,  ///< the end is told while initial values are on their way
     r32_farewell_hides_end,  ///< a publisher's end is ignored after its farewell
     r32_end_outlives_offer,  ///< an end still counts when its journal is offered again without one
-    r32_denied_stays_ended,  ///< a feed that was denied after its end reads the journal's next topic without a start
+    r32_declined_end_untold,  ///< the last end is not owed to a subscriber whose own rules deny it the topic
     r32_refused_end_once,    ///< the last end is not repeated to a subscriber that was refused
     r32_farewell_end_twice,  ///< the end is told again if the publisher returns after a farewell
     // R33: committing

@@ -162,6 +162,10 @@ void Closer::tell_gone(Time now, Topic& topic) {
             unheard_ends_.insert_or_assign({peer, topic.id}, gone);
         }
     }
+    // A peer that has declined may have had the first end, and would take a journal's next topic for this one.
+    if (!protocol::mutated("r32_declined_end_untold")) {
+        topic.peers.kept_out.insert(topic.peers.declined.begin(), topic.peers.declined.end());
+    }
     for (const PeerIndex peer : topic.peers.kept_out) {
         if (!protocol::mutated("r29_denied_end_once")) {
             unheard_ends_.insert_or_assign({peer, topic.id}, gone);
@@ -221,7 +225,8 @@ void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
     };
     const auto is_read = [peer](const Topic& topic) {
         return (topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died) ||
-               (topic.peers.kept_out.contains(peer) && !protocol::mutated("r49_denied_forgotten"));
+               ((topic.peers.kept_out.contains(peer) || topic.peers.declined.contains(peer)) &&
+                !protocol::mutated("r49_denied_forgotten"));
     };
     for (Absent& it : absent_) {
         if (it.peer == peer && !is_read(*table_.at(it.topic))) {

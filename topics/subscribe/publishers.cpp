@@ -13,18 +13,6 @@
 
 namespace bowline::topics {
 
-namespace {
-
-/// Whether the offer may be of a later topic than the feed's. A journal keeps its epoch when it is published again, and
-/// a feed that was denied after its end may not have heard that the earlier topic is gone (R32).
-bool may_be_later_topic(const Feed& feed, const OfferFrame& offer) {
-    return feed.topic() != offer.topic || feed.epoch() != offer.epoch || feed.name != offer.name ||
-           (offer.is_journaled && feed.end.is_told() && feed.life.was_denied() &&
-            !protocol::mutated("r32_denied_stays_ended"));
-}
-
-}  // namespace
-
 bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
     const std::string_view name = frame.name;
     Source& source = feeds_.source(peer);
@@ -37,7 +25,7 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
         for (Feed* const old : {feeds_.feed_of(peer, frame.topic), named}) {
             if (old != nullptr && feeds_.feed_of(peer, old->topic()) == old &&
                 (!old->has_started() || old->state() == Feed::State::closed || !old->life.is_offered()) &&
-                may_be_later_topic(*old, frame)) {
+                (old->topic() != frame.topic || old->epoch() != frame.epoch || old->name != name)) {
                 if (old->has_started() && old->state() != Feed::State::closed && !old->end.is_told() && !inquires) {
                     node_.warn(
                         fmt::format("topic '{}' of '{}' was closed while this node was unreachable; any messages from "
