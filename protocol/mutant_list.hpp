@@ -568,6 +568,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r53_busy_stream_is_late,      ///< commands are settled only when the stream is idle
     r53_disk_untried,             ///< a follower with a full disk takes over
     r53_distant_is_late,          ///< a leader takes distant followers for a fault of its link
+    r53_rare_looks_are_blind,     ///< no stream counts as late if heartbeats put the looks more than 70 ms apart
     r53_late_link_is_fit,         ///< a leader keeps the lead although its link delays packets
     r53_lossy_link_is_fit,        ///< a leader keeps the lead although its link loses many packets
     r53_no_store_is_fit,          ///< a leader keeps the lead although only it lacks the store

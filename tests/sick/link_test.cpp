@@ -117,6 +117,21 @@ TEST(Link, ARouteThatHasBecomeLongerIsNoFaultForEver) {
     EXPECT_EQ(desk.view("r1").at("unfit"), nullptr);
 }
 
+// With these settings, heartbeats put the looks at the streams 71 to 95 ms apart.
+TEST(Link, ALongerRouteIsNoticedBetweenRareLooks) {
+    for (const char* const failover_after : {"95ms", "150ms", "190ms"}) {
+        Desk desk(3, [&](Config& config) { EXPECT_TRUE(config.set("failover_after", failover_after)); });
+        desk["gateway"].order_every = {};
+        desk.world.run_for(400ms);
+        for (Duration delay = 20ms; delay <= 120ms; delay += 20ms) {  // a jump would look like a silence
+            set_delay_of_leader(desk, delay);
+            desk.world.run_for(60ms);
+        }
+        desk.world.run_for(2s);
+        EXPECT_NE(desk.view("r1").at("unfit"), nullptr) << failover_after;
+    }
+}
+
 TEST(Link, LongStepsOfAllFollowersProgramsAreNoFault) {
     Desk desk(3);
     for (int step = 0; step < 5; ++step) {

@@ -23,6 +23,7 @@ NOTICED_BY = {
     "r53_busy_stream_is_late": "Link.AStreamThatIsNeverIdle*",
     "r53_disk_untried": "Fitness.AFollowerWhoseDisk*",
     "r53_distant_is_late": "Link.DistantFollowers*",
+    "r53_rare_looks_are_blind": "Link.ALongerRouteIsNoticed*",
     "r53_late_link_is_fit": "Link.ALeaderWhoseLinkIsNarrow*",
     "r53_lossy_link_is_fit": "Link.ALeaderThatLoses*",
     "r53_no_store_is_fit": "Fitness.ALeaderThatAloneLacksEtcd*",

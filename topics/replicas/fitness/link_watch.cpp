@@ -24,6 +24,15 @@ bool has_lost_many(Mailbox::Losses before, Mailbox::Losses now) {
     return lost >= 2 && lost * 5 >= std::int64_t{now.sent - before.sent} && !protocol::mutated("r53_lossy_link_is_fit");
 }
 
+/// The longest time between two looks that shows a stream to be fast. With frequent heartbeats, a look waits for the
+/// first one after kBetweenLooksMin, which may be later than kBetweenLooksMax.
+Duration longest_between_looks(Duration heartbeat) {
+    const std::int64_t heartbeats = (kBetweenLooksMin.ns() + heartbeat.ns() - 1) / heartbeat.ns();
+    const bool counts = heartbeat < kBetweenLooksMax && !protocol::mutated("r53_rare_looks_are_blind");
+    const Duration usual = counts ? std::max(kBetweenLooksMax, heartbeat * heartbeats) : kBetweenLooksMax;
+    return usual + usual / 8;
+}
+
 }  // namespace
 
 bool LinkWatch::Stream::is_late(const Mailbox& mailbox, bool is_soon) {
@@ -79,7 +88,7 @@ bool LinkWatch::look_at(const Other& other) {
         // One whose program does not poll acknowledges late over any link.
         const Time due = earlier(looked_at_, self_.now() - std::min(self_.interval(), kBetweenLooksMax * 4));
         const bool is_running = other.heard_at > due && outbox.busy_at(peer) + self_.failover_after() < self_.now();
-        const bool is_soon = self_.now() < looked_at_ + kBetweenLooksMax + kBetweenLooksMax / 8;
+        const bool is_soon = self_.now() < looked_at_ + longest_between_looks(self_.interval());
         const bool is_bad =
             (stream->is_late(mailbox, is_soon) && is_running) || has_lost_many(stream->looks[1].losses, look.losses);
         stream->bad = static_cast<std::uint16_t>(stream->bad * 2 + (is_bad ? 1 : 0));
