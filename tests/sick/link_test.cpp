@@ -79,6 +79,20 @@ TEST(Link, AnOperatorCanMoveTheLeadOfAPairOffANarrowLink) {
     EXPECT_LE(desk.longest_wait_in(1s), 15);
 }
 
+TEST(Link, AnOperatorCanMoveTheLeadOffALinkThatDropsMostOrders) {
+    Desk desk(3);
+    desk["gateway"].order_bytes = 1000;
+    desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                            .nodes = {"*"},
+                            .others = {"r1"},
+                            .bits_per_second = 200'000,
+                            .buffer_bytes = 2000});
+    EXPECT_GT(desk.longest_wait_in(2s), 500);
+    EXPECT_EQ(desk.ctl("r1", {{"command", "hand-over"}, {"topic", "orders"}}).value("error", ""), "");
+    desk.world.run_for(2s);
+    EXPECT_LE(desk.longest_wait_in(1s), 25);
+}
+
 TEST(Link, DistantFollowersAreNoFault) {
     Desk desk(3);
     for (const char* const follower : {"r2", "r3"}) {

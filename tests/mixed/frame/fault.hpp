@@ -38,8 +38,9 @@ struct Fault {
     std::string node = {};
     std::string other = {};  ///< only for `one_way_cut`
     Time begin = {};
-    Time end = kNever;       ///< in a FaultHistory, kNever while the fault lasts
-    std::uint64_t seed = 0;  ///< decides the details, such as the share of lost packets
+    Time end = kNever;          ///< in a FaultHistory, kNever while the fault lasts
+    std::uint64_t seed = 0;     ///< decides the details, such as the share of lost packets
+    Duration queue_delay = {};  ///< of a `narrow_link` that has begun: how long a packet waits in a full buffer
 
     [[nodiscard]] bool is_any_of(std::initializer_list<Kind> kinds) const;
     /// Whether the node has no process meanwhile.

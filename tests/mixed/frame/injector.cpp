@@ -54,7 +54,7 @@ void Injector::start_due_nodes() {
     }
 }
 
-void Injector::cause(const Fault& fault) {
+void Injector::cause(Fault& fault) {
     using Kind = Fault::Kind;
     Random random(fault.seed, "details");
     const std::vector<std::string> node = {fault.node};
@@ -92,12 +92,16 @@ void Injector::cause(const Fault& fault) {
         case Kind::loss:
             open(fault, {.kind = BOWLINE_FAULT_LOSS, .nodes = node, .share = random.pick({0.02, 0.1, 0.4})});
             return open(fault, {.kind = BOWLINE_FAULT_DELAY, .nodes = node, .share = 0.1, .time = 5ms});
-        case Kind::narrow_link:
+        case Kind::narrow_link: {
+            constexpr std::uint32_t kBufferBytes = 4000;
+            const std::uint32_t bits_per_second = random.pick({200'000U, 2'000'000U});
+            fault.queue_delay = Duration(1s) * kBufferBytes * 8 / bits_per_second;
             return open(fault, {.kind = BOWLINE_FAULT_SLOW_LINK,
                                 .nodes = {"*"},
                                 .others = node,
-                                .bits_per_second = random.pick({200'000U, 2'000'000U}),
-                                .buffer_bytes = 4000});
+                                .bits_per_second = bits_per_second,
+                                .buffer_bytes = kBufferBytes});
+        }
         case Kind::full_disk:
             return open_for_node(BOWLINE_FAULT_FULL_DISK);
         case Kind::slow_disk:

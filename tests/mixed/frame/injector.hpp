@@ -26,7 +26,7 @@ public:
     [[nodiscard]] const FaultHistory& history() const { return history_; }
 
 private:
-    void cause(const Fault& fault);
+    void cause(Fault& fault);
     void kill(const Fault& fault, Random random);
     void pause_again(const Fault& fault, Random random);
     void open(const Fault& fault, const testing::FaultSpec& in_world);

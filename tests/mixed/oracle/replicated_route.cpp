@@ -4,6 +4,8 @@
 #include <deque>
 #include <utility>
 
+#include "tests/mixed/oracle/times.hpp"
+
 namespace bowline::mixed {
 namespace {
 
@@ -85,8 +87,11 @@ bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
         const bool is_slow_second_copy =
             set->run.plan().replicas.size() == 2 &&
             fault.is_any_of({FaultKind::narrow_link, FaultKind::slow_disk, FaultKind::loss});
+        // A leader judges its link only by the followers that it hears (docs/operate/SICK_MEMBERS.md).
+        const bool hides_followers = fault.queue_delay > kFailoverAfter && set->has_led_during(fault.node, fault);
         // A reader on a replica reads that replica's copy.
-        if (are_all_needed || is_slow_second_copy || may_hit_only_copy(*set, fault) || fault.node == reader) {
+        if (are_all_needed || is_slow_second_copy || hides_followers || may_hit_only_copy(*set, fault) ||
+            fault.node == reader) {
             return true;
         }
     }
