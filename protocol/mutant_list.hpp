@@ -333,6 +333,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r30_added_too_early,      ///< new keys count as delivered before the publisher has them
     r30_mark_at_told,         ///< they count from the last number that was told, although later ones were filtered out
     r30_keys_sent_once,       ///< a key set is not sent again on a new stream
+    r30_added_again_no_value,  ///< a key that is added again while values are awaited does not get its value again
     r30_stale_initial_value,  ///< an initial value follows a newer message of its key
     r30_request_sent_once,    ///< a request for initial values that was lost with its stream is not repeated
     r30_complete_too_early,   ///< initial values are called complete before the last has been delivered

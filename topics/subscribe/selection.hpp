@@ -61,6 +61,12 @@ struct FeedSelection {
         std::size_t done = 0;
     };
 
+    /// A message that has been taken for the application.
+    struct Taken {
+        std::uint64_t number = 0;
+        std::uint64_t version = 0;  ///< of the key set at that time
+    };
+
     FeedSelection(Selection& of, std::pmr::memory_resource* memory)
         : shared(of),
           filter(of.wants_initial_values),
@@ -88,8 +94,8 @@ struct FeedSelection {
     std::uint64_t token = 0;  ///< of the unanswered request for the first job; 0: there is none
     std::size_t asked = 0;    ///< keys in that request
     bool is_asking = false;   ///< it awaits values, or has done so in this poll
-    /// By key, meanwhile. An initial value must be newer.
-    std::pmr::unordered_map<std::uint64_t, std::uint64_t> newest_taken;
+    /// By key, meanwhile. An initial value must be newer, unless the key has been removed and added again since.
+    std::pmr::unordered_map<std::uint64_t, Taken> newest_taken;
     std::pmr::vector<std::byte> value;  ///< the pieces so far
 };
 

@@ -63,11 +63,15 @@ void Selector::keep(Time now, Feed& feed, Item item) {
 }
 
 /// An initial value that a later message of its key has overtaken is of no use, and one that was delivered is a repeat.
-bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number) {
-    std::uint64_t& newest = own.newest_taken[key];
-    const bool is_newer = number > newest || protocol::mutated("r30_stale_initial_value");
-    newest = std::max(newest, number);
-    return is_newer;
+/// It is owed again if its key was added after that, in the version `added_in` of the key set.
+bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number, std::uint64_t added_in) {
+    FeedSelection::Taken& newest = own.newest_taken[key];
+    const bool is_added_again = added_in > newest.version && !protocol::mutated("r30_added_again_no_value");
+    if (number > newest.number || (number == newest.number && is_added_again)) {
+        newest = {.number = number, .version = own.shared.version};
+        return true;
+    }
+    return protocol::mutated("r30_stale_initial_value");
 }
 
 [[gnu::flatten]] void Selector::select_from_run(Time now, Feed& feed, const Item& run) {
@@ -96,7 +100,7 @@ bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint6
             }
             piece.size += size;
             if (awaits_values && key) [[unlikely]] {
-                is_newest_taken(own, *key, number);
+                is_newest_taken(own, *key, number, 0);
             }
         }
         filtered += is_wanted ? 0 : 1;
@@ -145,7 +149,7 @@ inline bool Selector::stays_whole(const Item& item) const {
 [[gnu::noinline]] void Selector::rebuild_from(Time now, std::vector<Item>::iterator begin) {
     unselected_.assign(begin, node_.items.end());
     node_.items.erase(begin, node_.items.end());
-    for (const Item& item : unselected_) {
+    for (Item& item : unselected_) {
         if (!is_new(item)) {
             node_.items.push_back(item);
             continue;
@@ -154,8 +158,9 @@ inline bool Selector::stays_whole(const Item& item) const {
         if (item.is_message()) {
             select_from_run(now, feed, item);
         } else if (const std::uint64_t key = item.has_records() ? protocol::topics::key_of(item.bytes).value_or(0) : 0;
-                   !item.has_records() || (feed.selection()->shared.keys->contains(key) &&
-                                           is_newest_taken(*feed.selection(), key, item.number))) {
+                   !item.has_records() ||
+                   (feed.selection()->shared.keys->contains(key) &&
+                    is_newest_taken(*feed.selection(), key, item.number, std::exchange(item.second, 0)))) {
             keep(now, feed, item);
         }
     }

@@ -45,7 +45,7 @@ private:
     void rebuild_from(Time now, std::vector<Item>::iterator begin);
     void select_from_run(Time now, Feed& feed, const Item& run);
     void keep(Time now, Feed& feed, Item item);
-    static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number);
+    static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number, std::uint64_t added_in);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;

@@ -207,6 +207,7 @@ bool ValueRequests::take_value(Feed& feed, const ValueFrame& frame) {
     if (frame.number != 0 && frame.number < feed.selection()->jobs.front().before) {
         node_.items.push_back({.bytes = intake_.keep(std::exchange(record, Feed::Bytes(node_.memory))),
                                .number = frame.number,
+                               .second = feed.selection()->jobs.front().due.version,  // the Selector clears it
                                .size = static_cast<std::uint32_t>(size),
                                .label = feed.label,
                                .peer = feed.publisher,
