@@ -58,6 +58,14 @@ bool splits_service(const ReplicatedRoute& route, const Fault& fault) {
            std::ranges::none_of(route.instances, [&](const std::string& it) { return cut_partner(fault, it).empty(); });
 }
 
+/// Whether a replica has taken over while its program left messages unread. A reader's request may wait behind those.
+bool delays_new_readers(const ReplicatedRoute& route, const Fault& fault) {
+    const std::string& topic = route.topics.back();
+    return !route.reader.empty() && fault.is_any_of({FaultKind::slow_program, FaultKind::stuck_handler}) &&
+           route.set->leader_at(topic, fault.begin) != fault.node &&
+           route.set->leader_at(topic, std::min(fault.end, route.set->run.now())) == fault.node;
+}
+
 }  // namespace
 
 Path ReplicatedRoute::path(std::function<bool()> is_told) const {
@@ -95,7 +103,7 @@ bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
             return true;
         }
     }
-    if (splits_service(*this, fault) ||
+    if (splits_service(*this, fault) || delays_new_readers(*this, fault) ||
         ((fault.node == submitter || fault.node == reader) && prevents_meeting(*set, fault))) {
         return true;
     }
