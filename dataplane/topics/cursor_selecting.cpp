@@ -56,6 +56,14 @@ bool TopicCursor::owes_passed() const {
     return activity == 0 || activity != told_activity_;
 }
 
+std::size_t TopicCursor::pack_filtered(std::span<std::byte> out) {
+    const std::size_t room = out.size();
+    if (passed_ == protocol::topics::kPassedFiltered) {
+        tell_passed(out);
+    }
+    return room - out.size();
+}
+
 void TopicCursor::pass_unwanted(std::span<std::byte>& out, protocol::topics::RunSize run) {
     position_ += run.bytes;
     number_ += run.count;

@@ -480,6 +480,27 @@ void TopicScheduler::check_invariants() const {
     stream.open.at = packet + bytes;
 }
 
+namespace {
+
+/// Gives a `keys_applied` its number, and first tells what the cursor has filtered out. Otherwise the subscriber might
+/// open again from before that number, and get older messages of an added key (R30). False if the packet lacks room.
+[[gnu::noinline]] bool prepare_mark(TopicStream& stream, protocol::topics::FrameHeader& mark) {
+    if (!stream.is_made[mark.topic] || protocol::mutated("r30_mark_at_told")) {
+        return true;
+    }
+    if (stream.open.room() < 2 * protocol::topics::kFrameHeaderBytes) {
+        return false;
+    }
+    PeerReader& reader = stream.reader(mark.topic);
+    if (reader.is_running && !protocol::mutated("r30_mark_before_passed")) {
+        stream.open.at += reader.cursor.pack_filtered({stream.open.at, stream.open.room()});
+    }
+    protocol::topics::KeysAppliedFrame::set_first(mark, reader.cursor.number());
+    return true;
+}
+
+}  // namespace
+
 [[gnu::flatten, gnu::noinline]] bool TopicScheduler::run_commands(TopicStream& stream) {
     using protocol::topics::kFrameHeaderBytes;
     Mailbox& mailbox = stream.mailbox;
@@ -488,15 +509,12 @@ void TopicScheduler::check_invariants() const {
         const bool is_frame = command->kind == TopicCommand::Kind::send || command->kind == TopicCommand::Kind::mark;
         if (command->generation == stream.generation && is_frame) [[likely]] {
             const std::span<const std::byte> bytes = command->frame().bytes;
-            std::byte* const out = stream.open.at;
-            if (kFrameHeaderBytes + bytes.size() > stream.open.room()) [[unlikely]] {
+            protocol::topics::FrameHeader frame = command->header;
+            if (kFrameHeaderBytes + bytes.size() > stream.open.room() ||
+                (command->kind == TopicCommand::Kind::mark && !prepare_mark(stream, frame))) [[unlikely]] {
                 break;
             }
-            protocol::topics::FrameHeader frame = command->header;
-            if (command->kind == TopicCommand::Kind::mark && stream.is_made[frame.topic] &&
-                !protocol::mutated("r30_mark_at_told")) {
-                protocol::topics::KeysAppliedFrame::set_first(frame, stream.reader(frame.topic).cursor.number());
-            }
+            std::byte* const out = stream.open.at;
             stream.last_command = stream.next_packet();
             stream.open.at = out + protocol::topics::encode_frame_header(frame, bytes.size(), out);
             copy_message(out + kFrameHeaderBytes, bytes.data(), bytes.size());
