@@ -61,9 +61,11 @@ bool splits_service(const ReplicatedRoute& route, const Fault& fault) {
 /// Whether a replica has taken over while its program left messages unread. A reader's request may wait behind those.
 bool delays_new_readers(const ReplicatedRoute& route, const Fault& fault) {
     const std::string& topic = route.topics.back();
-    return !route.reader.empty() && fault.is_any_of({FaultKind::slow_program, FaultKind::stuck_handler}) &&
-           route.set->leader_at(topic, fault.begin) != fault.node &&
-           route.set->leader_at(topic, std::min(fault.end, route.set->run.now())) == fault.node;
+    // A program that takes nothing does not get `leadership_gained` either.
+    const bool leads = route.set->leader_at(topic, std::min(fault.end, route.set->run.now())) == fault.node ||
+                       route.set->view(topic).leader == fault.node;
+    return !route.reader.empty() && fault.is_any_of({FaultKind::slow_program, FaultKind::stuck_handler}) && leads &&
+           route.set->leader_at(topic, fault.begin) != fault.node;
 }
 
 }  // namespace
