@@ -1,5 +1,6 @@
 #include "tests/mixed/oracle/replicated_log.hpp"
 
+#include <iterator>
 #include <utility>
 
 namespace bowline::mixed {
@@ -18,6 +19,11 @@ void ReplicatedLog::on_started(const TopicPosition& position, std::uint64_t new_
         if (number < position.next) {
             on_read(new_epoch, number, message);
         }
+    }
+    // A snapshot's position can be in an epoch that nobody has read yet. What lies before it is an earlier epoch's.
+    auto& history = histories_[new_epoch];
+    for (auto earlier = std::reverse_iterator(histories_.find(new_epoch)); earlier != histories_.rend(); ++earlier) {
+        history.insert(earlier->second.begin(), earlier->second.lower_bound(position.next));
     }
 }
 
