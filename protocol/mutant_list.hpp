@@ -333,6 +333,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r30_added_too_early,      ///< new keys count as delivered before the publisher has them
     r30_mark_at_told,         ///< they count from the last number that was told, although later ones were filtered out
     r30_mark_before_passed,   ///< the numbers that were filtered out before an addition are told only after it
+    r30_mark_before_snapshot,  ///< the same for those that a snapshot has left out
     r30_keys_sent_once,       ///< a key set is not sent again on a new stream
     r30_added_again_no_value,  ///< a key that is added again while values are awaited does not get its value again
     r30_stale_initial_value,  ///< an initial value follows a newer message of its key

@@ -58,8 +58,8 @@ public:
     [[nodiscard]] std::size_t pack_last(std::span<std::byte> out);
     /// pack() without trying that first.
     std::size_t pack_any(std::span<std::byte> out, std::size_t capacity, RecordRange& known);
-    /// Only tells the numbers that it has filtered out, if it has any. `out` has room for a frame's header.
-    std::size_t pack_filtered(std::span<std::byte> out);
+    /// Only tells the numbers that it has left out since told(), if any. `out` has room for a frame's header.
+    std::size_t pack_passed(std::span<std::byte> out);
     /// Whether pack() may have something to write.
     [[nodiscard]] bool has_more() const;
     /// Whether it waits for a whole record at next_record(), so that the word there tells whether there is more.

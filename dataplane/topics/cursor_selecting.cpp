@@ -56,10 +56,14 @@ bool TopicCursor::owes_passed() const {
     return activity == 0 || activity != told_activity_;
 }
 
-std::size_t TopicCursor::pack_filtered(std::span<std::byte> out) {
+std::size_t TopicCursor::pack_passed(std::span<std::byte> out) {
     const std::size_t room = out.size();
     if (passed_ == protocol::topics::kPassedFiltered) {
         tell_passed(out);
+    } else if (told_ != number_ && !protocol::mutated("r30_mark_before_snapshot")) {
+        const std::uint8_t reason = passed_;  // it holds for the rest of a snapshot too
+        tell_passed(out);
+        passed_ = reason;
     }
     return room - out.size();
 }

@@ -482,7 +482,7 @@ void TopicScheduler::check_invariants() const {
 
 namespace {
 
-/// Gives a `keys_applied` its number, and first tells what the cursor has filtered out. Otherwise the subscriber might
+/// Gives a `keys_applied` its number, and first tells what the cursor has left out. Otherwise the subscriber might
 /// open again from before that number, and get older messages of an added key (R30). False if the packet lacks room.
 [[gnu::noinline]] bool prepare_mark(TopicStream& stream, protocol::topics::FrameHeader& mark) {
     if (!stream.is_made[mark.topic] || protocol::mutated("r30_mark_at_told")) {
@@ -493,7 +493,7 @@ namespace {
     }
     PeerReader& reader = stream.reader(mark.topic);
     if (reader.is_running && !protocol::mutated("r30_mark_before_passed")) {
-        stream.open.at += reader.cursor.pack_filtered({stream.open.at, stream.open.room()});
+        stream.open.at += reader.cursor.pack_passed({stream.open.at, stream.open.room()});
     }
     protocol::topics::KeysAppliedFrame::set_first(mark, reader.cursor.number());
     return true;

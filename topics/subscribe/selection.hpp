@@ -94,7 +94,7 @@ struct FeedSelection {
     std::uint64_t token = 0;  ///< of the unanswered request for the first job; 0: there is none
     std::size_t asked = 0;    ///< keys in that request
     bool is_asking = false;   ///< it awaits values, or has done so in this poll
-    /// By key, meanwhile. An initial value must be newer, unless the key has been removed and added again since.
+    /// By key, meanwhile. An initial value must be newer. It may be the same if the key has since been added again.
     std::pmr::unordered_map<std::uint64_t, Taken> newest_taken;
     std::pmr::vector<std::byte> value;  ///< the pieces so far
 };

@@ -63,7 +63,7 @@ void Selector::keep(Time now, Feed& feed, Item item) {
 }
 
 /// An initial value that a later message of its key has overtaken is of no use, and one that was delivered is a repeat.
-/// It is owed again if its key was added after that, in the version `added_in` of the key set.
+/// A delivered one is owed again if its key has since been added again. `added_in` is the key set's version then.
 bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number, std::uint64_t added_in) {
     FeedSelection::Taken& newest = own.newest_taken[key];
     const bool is_added_again = added_in > newest.version && !protocol::mutated("r30_added_again_no_value");
