@@ -139,6 +139,7 @@ IngestsFeature::IngestsFeature(Run& its_run) : Feature(its_run, "ingests") {
                                .is_excused_by = hinders_ingest});
         exchange.flows.push_back(&flow);
         run.node(reader).add_role<FeedReader>(*this, flow);
+        run.node(reader).publishers.insert(nodes[0]);
     }
 }
 

@@ -31,10 +31,11 @@ public:
 struct Node {
     Config config = {};  ///< for the next start
     std::vector<std::function<std::unique_ptr<Role>(Process&)>> roles = {};
-    bool starts_with_world = true;  ///< otherwise it is absent until Run::start()
-    int spare_slots = 2;            ///< `peers_max` minus the number of other names
-    Process* process = nullptr;     ///< null while the node is down
-    Time started = kNever;          ///< when its latest process began
+    std::set<std::string> publishers = {};  ///< of the topics that it reads, apart from replicated ones
+    bool starts_with_world = true;          ///< otherwise it is absent until Run::start()
+    int spare_slots = 2;                    ///< `peers_max` minus the number of other names
+    Process* process = nullptr;             ///< null while the node is down
+    Time started = kNever;                  ///< when its latest process began
 
     /// Each process of the node gets the role `R(process, arguments...)`. The arguments are kept by reference.
     template <typename R, typename... Arguments>

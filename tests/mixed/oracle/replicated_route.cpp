@@ -58,14 +58,16 @@ bool splits_service(const ReplicatedRoute& route, const Fault& fault) {
            std::ranges::none_of(route.instances, [&](const std::string& it) { return cut_partner(fault, it).empty(); });
 }
 
-/// Whether a replica has taken over while its program left messages unread. A reader's request may wait behind those.
+/// Whether a replica has taken over while it left the reader's own messages unread. The reader's request waits behind
+/// them.
 bool delays_new_readers(const ReplicatedRoute& route, const Fault& fault) {
     const std::string& topic = route.topics.back();
     // A program that takes nothing does not get `leadership_gained` either.
     const bool leads = route.set->leader_at(topic, std::min(fault.end, route.set->run.now())) == fault.node ||
                        route.set->view(topic).leader == fault.node;
-    return !route.reader.empty() && fault.is_any_of({FaultKind::slow_program, FaultKind::stuck_handler}) && leads &&
-           route.set->leader_at(topic, fault.begin) != fault.node;
+    return fault.is_any_of({FaultKind::slow_program, FaultKind::stuck_handler}) && leads &&
+           route.set->leader_at(topic, fault.begin) != fault.node &&
+           route.set->run.node(fault.node).publishers.contains(route.reader);
 }
 
 }  // namespace

@@ -90,6 +90,7 @@ public:
                              Arguments&... arguments) {
         ReaderLedger& ledger = readers_.emplace_back(topics, node, options);
         run.node(node).add_role<R>(ledger, arguments...);
+        run.node(node).publishers.insert(topics.publisher);
         return ledger;
     }
 
