@@ -3,6 +3,7 @@
 #include "tests/mixed/features/services.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace bowline::mixed {
 namespace {
@@ -168,25 +169,42 @@ void ServicesFeature::check_end() {
         }
     }
 
-    std::set<std::uint64_t> surviving;
-    for (const ServiceInput& each : inputs) {
-        for (const auto& [number, message] : each.orders.log.history()) {
-            surviving.insert(message.order);
-        }
-    }
-    std::deque<Committed> results;
-    for (const auto& [number, result] : reports.history()) {
-        // The results of orders that a forced leader has lost stay in their topic.
-        if (surviving.contains(result.order) || !replicas.set.was_forced()) {
-            results.push_back(result);
-        }
-    }
+    std::deque<Committed> results = results_of_surviving_orders();
     for (const ServiceInput& each : inputs) {
         check_results(each, results);
     }
     if (!results.empty()) {
         reports.fail("a result is repeated", text("order ", results.front().order));
     }
+}
+
+/// The results of messages that a forced leader has lost stay in their topic. Its log may have the same order again,
+/// even under the same number, and that message then has later results of its own.
+std::deque<Committed> ServicesFeature::results_of_surviving_orders() const {
+    using Cause = std::pair<std::uint64_t, std::uint64_t>;  // its number and its order
+    std::set<Cause> lost;
+    std::set<Cause> surviving;
+    for (const ServiceInput& each : inputs) {
+        for (const auto& [number, message] : each.orders.log.lost()) {
+            lost.emplace(number, message.order);
+        }
+        for (const auto& [number, message] : each.orders.log.history()) {
+            surviving.emplace(number, message.order);
+        }
+    }
+    std::deque<Committed> results;
+    for (const auto& [number, result] : reports.history()) {
+        const Cause cause(result.submission / kNumbersPerCause, result.order);
+        if (lost.contains(cause)) {
+            std::erase_if(results, [&same = result](const Committed& it) {
+                return it.order == same.order && it.submission == same.submission;
+            });
+        }
+        if (!lost.contains(cause) || surviving.contains(cause)) {
+            results.push_back(result);
+        }
+    }
+    return results;
 }
 
 /// Takes the results of one input from the front of `results`.

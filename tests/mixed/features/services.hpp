@@ -50,6 +50,7 @@ struct ServicesFeature : Feature {
     std::function<void(Process&, ReplicatedLog&, const Book&)> on_results_sent = [](auto&... /*ignored*/) {};
 
 private:
+    [[nodiscard]] std::deque<Committed> results_of_surviving_orders() const;
     void check_results(const ServiceInput& checked, std::deque<Committed>& results) const;
 };
 

@@ -35,6 +35,18 @@ void ReplicatedLog::on_read(std::uint64_t its_epoch, std::uint64_t number, const
     }
 }
 
+std::multimap<std::uint64_t, Committed> ReplicatedLog::lost() const {
+    std::multimap<std::uint64_t, Committed> found;
+    for (const auto& [its_epoch, messages] : histories_) {
+        for (const auto& entry : messages) {
+            if (const auto kept = history().find(entry.first); kept == history().end() || *kept != entry) {
+                found.insert(entry);
+            }
+        }
+    }
+    return found;
+}
+
 void ReplicatedLog::fail(const std::string& cause, const std::string& details) const {
     feature.fail(Rule::delivery, cause, text(topic, ": ", details));
 }

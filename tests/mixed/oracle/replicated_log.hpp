@@ -35,6 +35,8 @@ public:
     [[nodiscard]] const History& history() const { return histories_.rbegin()->second; }
     [[nodiscard]] std::uint64_t epoch() const { return histories_.rbegin()->first; }
     [[nodiscard]] std::uint64_t last() const { return history().empty() ? 0 : history().rbegin()->first; }
+    /// What was read in earlier epochs and is not in the newest, by message number.
+    [[nodiscard]] std::multimap<std::uint64_t, Committed> lost() const;
     void fail(const std::string& cause, const std::string& details) const;
 
     Feature& feature;
