@@ -265,7 +265,11 @@ public:
         const bool fails = is_disk_fault_due(disk_.failing_sync_);
         ++disk_.syncs_;
         disk_.failed_file_syncs_ += fails ? 1U : 0U;
-        disk_.root_->write_back_tree(fails, disk_.random_);
+        // Linux reports a lost write to the file's own next sync too, which an OpenFile does not. So a failure loses
+        // only writes in the locked folder.
+        if (const auto tree = fails ? disk_.find(journal::parent_of(path_)) : disk_.root_) {
+            tree->write_back_tree(fails, disk_.random_);
+        }
         disk_.repeated_errors_ += !fails && disk_.failed_file_syncs_ != failed_before_ ? 1U : 0U;
         return disk_.failed_file_syncs_ == failed_before_ ? journal::Outcome<void>()
                                                           : Fault{Fault::Kind::io, "a simulated sync has failed"};
