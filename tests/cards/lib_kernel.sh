@@ -33,6 +33,7 @@ log_the_link() {
         kernel_answers -W 5 || echo "the kernel does not answer on a0 either"
         far ip neighbour
         ethtool -S a0 | grep -E 'packets|drops|kicks' | grep -v ': 0$' | xargs
+        bowline ctl --socket a.sock counters | grep -E 'device|arp|hello|turns' | grep -v ' 0$' | xargs
     } >link.log 2>&1
     return 1
 }
