@@ -139,7 +139,7 @@ public:
                 config.journal_segment_bytes = 1U << 20U;
                 config.journal_retain_bytes = 4U << 20U;
             }
-            // The clock goes on while a busy disk holds a replica up, and a new leader would use more than a follower.
+            // The clock goes on while a busy machine holds a recorder up, and a former leader has more series.
             require(config.set("retain_time", retain_time) && config.set("failover_after", "5s") &&
                         config.set("metrics", metrics_host + ":" + std::to_string(19'464 + nodes_.size())),
                     "bad arguments");
@@ -191,10 +191,11 @@ public:
         }
     }
 
-    /// The clock almost stands still, and the pauses let the disk finish, so that each commit takes the same polls.
-    /// A busy disk needs more of them, so this goes on until some commits have not.
+    /// The clock almost stands still, and the pauses let the recorders finish, so that commits take the same polls.
+    /// A busy machine needs more of them, so this goes on until enough commits have not.
     void count_commits(const std::string& label) {
         constexpr int kLaps = 8;
+        constexpr std::size_t kPromptCommits = 24;  // one costs more if the recorders finish in different polls
         std::size_t prompt_commits = 0;
         const auto commit = [&] {
             require(orders_.send("counted").accepted(), "an order is refused");
@@ -209,7 +210,7 @@ public:
             return true;
         };
         const Instrumented instrumented;
-        for (const Clock::time_point end = Clock::now() + std::chrono::minutes(2); prompt_commits < kRounds;) {
+        for (const Clock::time_point end = Clock::now() + std::chrono::minutes(2); prompt_commits < kPromptCommits;) {
             require(Clock::now() < end, "commits take too long to be counted");
             dump_rounds(label, 1, commit);
         }

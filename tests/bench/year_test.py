@@ -2,6 +2,7 @@
 What those four nodes use must be level over the second half. Guards R49.
 
 Their settings are the defaults, apart from metrics and the journals' retention, without which files have to grow.
+Their files are in memory. A busy disk would change the leader, which adds series, or evict a follower, which saves instructions.
 Usage: year_test.py YEAR NAMES TOPICS KEYS [RETAIN_SECONDS]
 """
 
@@ -24,10 +25,22 @@ BYTES_PER_TOPIC = 256
 KEYS_THAT_FILL_THE_LOGS = 500_000  # until then, resident memory grows with the messages
 
 
-def count_series(node):
+def read_metrics(node):
     connection = http.client.HTTPConnection(HOST, 19464 + node, timeout=60)
     connection.request("GET", "/metrics")
-    return sum(line.startswith(b"bowline_") for line in connection.getresponse().read().splitlines())
+    return connection.getresponse().read().decode()
+
+
+def count_series(node):
+    return sum(line.startswith("bowline_") for line in read_metrics(node).splitlines())
+
+
+def await_followers():
+    """A busy machine may have made the leader evict one."""
+    deadline = time.monotonic() + 120
+    while any(len(re.findall(r"^bowline_replica_in_sync\S* 1$", read_metrics(node), re.M)) != 3 for node in range(3)):
+        assert time.monotonic() < deadline, "a replica stays out of the in-sync set"
+        time.sleep(0.2)
 
 
 class Year:
@@ -56,6 +69,7 @@ class Year:
             self.most_series = max(self.most_series, sum(map(count_series, range(4))))
 
     def count_instructions(self):
+        await_followers()
         self.ask("count")
         totals = []
         for path in self.folder.glob("counts.*"):
@@ -75,7 +89,7 @@ class Year:
 def main(program, names, topics, keys, retain="10"):
     names, topics, keys = (int(count) // 2 for count in (names, topics, keys))
     kept = BYTES_PER_NAME * names + BYTES_PER_TOPIC * topics
-    with tempfile.TemporaryDirectory(prefix="bowline-year.") as folder:
+    with tempfile.TemporaryDirectory(prefix="bowline-year.", dir="/dev/shm") as folder:
         year = Year(os.path.abspath(program), folder, float(retain))
         with year.nodes:
             year.churn(names, topics, keys)
@@ -98,7 +112,7 @@ def main(program, names, topics, keys, retain="10"):
             grown = find_grown(end)
     save_counts("year", {"after half": half["instructions"], "at the end": end["instructions"]})
     print("at the end:", end, "\nmay grow by:", room)
-    return "not level: " + ", ".join(grown) if grown else 0
+    return "not level: " + ", ".join(f"{name} from {half[name]} to {end[name]}" for name in grown) if grown else 0
 
 
 if __name__ == "__main__":
