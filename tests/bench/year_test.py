@@ -2,7 +2,8 @@
 What those four nodes use must be level over the second half. Guards R49.
 
 Their settings are the defaults, apart from metrics and the journals' retention, without which files have to grow.
-Their files are in memory. A busy disk would change the leader, which adds series, or evict a follower, which saves instructions.
+Their files are in memory. A busy disk would change the leader, which adds series, or evict a follower, which
+saves instructions.
 Usage: year_test.py YEAR NAMES TOPICS KEYS [RETAIN_SECONDS]
 """
 
