@@ -210,7 +210,8 @@ public:
             return true;
         };
         const Instrumented instrumented;
-        for (const Clock::time_point end = Clock::now() + std::chrono::minutes(2); prompt_commits < kPromptCommits;) {
+        const Clock::time_point end = Clock::now() + std::chrono::minutes(2);
+        while (prompt_commits < kPromptCommits) {
             require(Clock::now() < end, "commits take too long to be counted");
             dump_rounds(label, 1, commit);
         }
