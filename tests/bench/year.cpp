@@ -139,7 +139,7 @@ public:
                 config.journal_segment_bytes = 1U << 20U;
                 config.journal_retain_bytes = 4U << 20U;
             }
-            // The clock goes on while a busy machine holds a recorder up, and a former leader has more series.
+            // A long `failover_after` keeps a busy machine from changing the leader, which would add series.
             require(config.set("retain_time", retain_time) && config.set("failover_after", "5s") &&
                         config.set("metrics", metrics_host + ":" + std::to_string(19'464 + nodes_.size())),
                     "bad arguments");
@@ -192,7 +192,7 @@ public:
     }
 
     /// The clock almost stands still, and the pauses let the recorders finish, so that commits take the same polls.
-    /// A busy machine needs more of them, so this goes on until enough commits have not.
+    /// On a busy machine some take more, so this goes on until enough commits have ended within kLaps laps.
     void count_commits(const std::string& label) {
         constexpr int kLaps = 8;
         constexpr std::size_t kPromptCommits = 24;  // one costs more if the recorders finish in different polls

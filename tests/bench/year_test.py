@@ -37,7 +37,7 @@ def count_series(node):
 
 
 def await_followers():
-    """A busy machine may have made the leader evict one."""
+    """Waits until all replicas are in sync. On a busy machine, the leader may have evicted a follower."""
     deadline = time.monotonic() + 120
     while any(len(re.findall(r"^bowline_replica_in_sync\S* 1$", read_metrics(node), re.M)) != 3 for node in range(3)):
         assert time.monotonic() < deadline, "a replica stays out of the in-sync set"
